@@ -12,6 +12,7 @@
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/terminal/time_text.h"
 #include "cmd/client/admin/admin.h"
+#include "cmd/client/offsets_csv_field.h"
 #include "cmd/client/share_groups.h"
 #include "cmd/kafka_tools/groups/group_tools.h"
 #include "cmd/kafka_tools/groups/offsets_csv.h"
@@ -218,8 +219,8 @@ void PrintNewOffsets(const Arguments& arguments, const PaddedRows& rows) {
   }
   const bool one_group = arguments.List("--group").size() == 1;
   for (const auto& row : rows)
-    PrintData(fmt::format("{}{},{},{}\n", one_group ? "" : OffsetsCsvField(row[0]) + ",",
-                          OffsetsCsvField(row[1]), row[2], row[3]));
+    PrintData(fmt::format("{}{},{},{}\n", one_group ? "" : client::OffsetsCsvField(row[0]) + ",",
+                          client::OffsetsCsvField(row[1]), row[2], row[3]));
   PrintLine("");
 }
 

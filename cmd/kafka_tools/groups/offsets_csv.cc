@@ -1,6 +1,5 @@
 // See offsets_csv.h.
 #include "cmd/kafka_tools/groups/offsets_csv.h"
-#include <algorithm>
 #include <sstream>
 #include <utility>
 #include "base/disk/read_file.h"
@@ -10,7 +9,6 @@
 namespace kronika::cmd {
 namespace {
 
-constexpr std::size_t kUnquotedBytesMax = 24;  // Kafka's CSV library quotes all longer fields
 constexpr ReadLimits kCsvLimits{.bytes_max = std::size_t{256} << 20,
                                 .line_bytes_max = std::size_t{1} << 20};
 
@@ -37,14 +35,6 @@ std::vector<std::string> SplitFields(std::string_view line) {
 }
 
 }  // namespace
-
-std::string OffsetsCsvField(std::string_view text) {
-  const bool plain = std::ranges::all_of(text, [](unsigned char letter) { return letter > ','; });
-  if (plain && text.size() <= kUnquotedBytesMax) return std::string(text);
-  std::string out = "\"";
-  for (const char letter : text) out.append(letter == '"' ? 2 : 1, letter);
-  return out + '"';
-}
 
 Result<OffsetsByGroup> ReadOffsetsCsv(const std::string& path,
                                       const std::optional<std::string>& only_group) {

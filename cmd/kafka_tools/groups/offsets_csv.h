@@ -7,15 +7,12 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 #include "cmd/client/consumer_groups.h"
 
 namespace kronika::cmd {
 
 using OffsetsByGroup = std::map<std::string, client::CommittedOffsets>;
 
-// `text`, in quotes where Kafka's tool has them.
-std::string OffsetsCsvField(std::string_view text);
 // `only_group`: whose the lines without a group are. Errors name the file and the line.
 Result<OffsetsByGroup> ReadOffsetsCsv(const std::string& path,
                                       const std::optional<std::string>& only_group);

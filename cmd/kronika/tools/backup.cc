@@ -129,13 +129,17 @@ int Import(const Arguments& arguments) {
 }
 
 int Export(const Arguments& arguments) {
-  return Run(
-      arguments, "exported", [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
-        KRONIKA_ASSIGN(const auto directories,
-                       backup::OpenKafkaDirectories(arguments.List("DIRECTORY")));
-        return backup::Export(
-            cluster, {directories, ReadTopics(arguments), arguments.Has("--dry-run")}, watcher);
-      });
+  return Run(arguments, "exported",
+             [&](Cluster& cluster, Watcher& watcher) -> Result<backup::Outcomes> {
+               KRONIKA_ASSIGN(const auto directories,
+                              backup::OpenKafkaDirectories(arguments.List("DIRECTORY")));
+               const backup::ExportTask task{.directories = directories,
+                                             .topics = ReadTopics(arguments),
+                                             .dry_run = arguments.Has("--dry-run"),
+                                             .groups = !arguments.Has("--no-groups"),
+                                             .accepts_loss = arguments.Has("--accept-loss")};
+               return backup::Export(cluster, task, watcher);
+             });
 }
 
 constexpr Option kDirectories{.name = "DIRECTORY",
@@ -242,6 +246,8 @@ CommandList BackupCommands() {
              .help = "Topic to export, which must exist in Kafka and be empty; repeatable",
              .required = true,
              .repeated = true},
+            kNoGroups,
+            kAcceptLoss,
             Rate("50"),
             kDryRunOption}),
        .run = &Export}};

@@ -8,11 +8,14 @@
 #include <algorithm>
 
 #include "base/plural.h"
+#include "cmd/client/admin/data_dirs.h"
 #include "cmd/services/backup/copy.h"
 #include "cmd/services/backup/first_batches.h"
 #include "cmd/services/backup/formats/kafka_metadata.h"
 #include "cmd/services/backup/formats/sieve.h"
 #include "cmd/services/backup/migration/carried_configs.h"
+#include "cmd/services/backup/rollback/export_offsets.h"
+#include "cmd/services/backup/rollback/export_retention.h"
 #include "cmd/services/backup/survey.h"
 #include "metadata/configs/topic_configs.h"
 #include "wal/log/segment/epochs.h"
@@ -83,6 +86,35 @@ Status CheckReplaceable(const KafkaDirectory& directory, const client::TopicPart
               "run this as the directory's owner, or Kafka cannot open the files", folder);
 }
 
+// Kafka has all these topics.
+Status CheckKafkaKeeps(const KafkaMetadata& kafka, const Contents& contents, bool accepts_loss,
+                       Watcher& watcher) {
+  bool loses = false;
+  for (const StoredTopic& topic : contents.topics) {
+    const ConfigMap missing = MissingRetentionConfigs(topic, kafka.topics.at(topic.name).configs);
+    if (missing.empty()) continue;
+    watcher.Warn(MissingRetentionText(topic.name, missing));
+    loses = true;
+  }
+  if (!loses || accepts_loss) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              "nothing was written, because Kafka may delete exported records: set the configs "
+              "that the warnings above name, or specify --accept-loss");
+}
+
+// ListGroups silently omits the groups that a user may not describe, unless that user may describe
+// the cluster. DescribeLogDirs needs the same right, and says so.
+Status CheckAllGroupsAreListed(client::Cluster& cluster) {
+  KRONIKA_ASSIGN(const auto info, cluster.DescribeBrokers());
+  if (info.brokers.empty()) return Fail(ErrorCode::kUnavailable, "no broker is available");
+  const auto dirs = client::DescribeDataDirs(cluster, info.brokers.front().id);
+  if (dirs) return {};
+  if (!client::IsDenied(dirs)) return std::unexpected(dirs.error());
+  return Fail(ErrorCode::kDenied,
+              "this user may not list all groups, so the export may lack their offsets: grant "
+              "DESCRIBE on the cluster, or specify --no-groups");
+}
+
 Result<std::vector<Target>> FindTargets(const ExportTask& task, const Contents& contents,
                                         Watcher& watcher) {
   KRONIKA_ASSIGN(const auto kafka, ReadKafkaMetadata(task.directories));
@@ -111,6 +143,7 @@ Result<std::vector<Target>> FindTargets(const ExportTask& task, const Contents& 
     watcher.Warn(fmt::format("topic {}: other brokers have {}; run the export there too",
                              topic.name, Plural(elsewhere, "partition")));
   }
+  KRONIKA_TRY(CheckKafkaKeeps(*kafka, contents, task.accepts_loss, watcher));
   return out;
 }
 
@@ -144,11 +177,20 @@ Status Replace(client::Cluster& cluster, const Survey& survey, std::span<const T
     outcomes[target.topic].Add(log);
   }
   doubtful.Report(CauseOfDoubts(survey.cut), watcher);
+  if (targets.empty()) return {};
+  // Before the exchange, after which the export cannot be repeated.
+  KRONIKA_ASSIGN(const auto commands, WriteOffsetFiles(survey.contents, targets.front().directory));
   for (const Target& target : targets) {
     if (::renameat2(AT_FDCWD, target.draft.c_str(), AT_FDCWD, target.folder.c_str(),
                     RENAME_EXCHANGE) != 0)
       return SystemFailure(target.folder);
     KRONIKA_TRY(SyncFolder(target.directory));
+  }
+  for (const std::string& command : commands) {
+    watcher.Warn(
+        fmt::format("Kafka does not have the groups' offsets yet; after it has started, and before "
+                    "any consumer does, run `{}`",
+                    command));
   }
   return {};
 }
@@ -163,12 +205,18 @@ Batch ForKafka(const Batch& batch) {
 }
 
 Result<Outcomes> Export(client::Cluster& cluster, const ExportTask& task, Watcher& watcher) {
-  const SurveyScope scope{
-      .topics = task.topics, .settings = false, .groups = false, .pauses_commits = !task.dry_run};
+  const SurveyScope scope{.topics = task.topics,
+                          .settings = false,
+                          .groups = task.groups,
+                          .pauses_commits = !task.dry_run,
+                          .accepts_loss = task.accepts_loss};
+  if (task.groups)
+    KRONIKA_TRY(cluster.RetryWhileUnavailable([&] { return CheckAllGroupsAreListed(cluster); }));
   KRONIKA_ASSIGN(const auto survey, SurveyCluster(cluster, scope, watcher));
   KRONIKA_ASSIGN(const auto targets, FindTargets(task, survey.contents, watcher));
   Outcomes planned;
-  for (const StoredTopic& topic : survey.contents.topics) planned.push_back({topic.name});
+  for (const TopicOutcome& whole : OutcomesOf(survey.contents))
+    planned.push_back({.topic = whole.topic, .groups = whole.groups});
   Outcomes done = planned;
   std::int64_t offsets = 0;
   for (const Target& target : targets) {

@@ -23,11 +23,15 @@ struct ExportTask {
   std::span<const KafkaDirectory> directories;
   std::vector<std::string> topics;
   bool dry_run = false;
+  bool groups = true;
+  bool accepts_loss = false;
 };
 
 // The batch with those two changes.
 Batch ForKafka(const Batch& batch);
 
+// Refuses if Kafka may delete what the source keeps (rollback/export_retention.h). The commands
+// that set the groups' offsets (rollback/export_offsets.h) go to `watcher`.
 Result<Outcomes> Export(client::Cluster& cluster, const ExportTask& task, Watcher& watcher);
 
 }  // namespace kronika::backup

@@ -1,6 +1,8 @@
 """Topics that Apache Kafka wrote are imported, read by stock clients, exported, and read from Apache Kafka again."""
 
+import os
 import re
+import shlex
 import sys
 import time
 import unittest
@@ -19,6 +21,7 @@ from process import run, wait_for
 BACK = "-back"
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 COMPACTED = {"cleanup.policy": "compact", "segment.ms": "100", "min.cleanable.dirty.ratio": "0.01"}
+KEEPS_ALL = {"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1", "delete.retention.ms": "86400000"}
 TOPICS = {"codecs": (len(CODECS), {"retention.ms": "-1"}), "compacted": (1, COMPACTED), "transactions": (1, {}), "trimmed": (2, {})}
 WRITE = """
     import sys, time
@@ -68,8 +71,9 @@ class ImportAndExport(ClusterTest):
         self.addCleanup(kafka.stop)
         kafka.start()
         with closing(KafkaAdminClient(bootstrap_servers=bootstrap_of(kafka))) as admin:
-            admin.create_topics([NewTopic(topic + suffix, partitions, 1, topic_configs=configs)
+            admin.create_topics([NewTopic(topic + suffix, partitions, 1, topic_configs=KEEPS_ALL | configs if suffix else configs)
                                  for topic, (partitions, configs) in TOPICS.items() for suffix in ("", BACK)])
+            admin.create_topics([NewTopic("defaults", 1, 1)])
         return kafka
 
     def view(self, cluster, suffix=""):
@@ -96,6 +100,23 @@ class ImportAndExport(ClusterTest):
         with closing(kafka.KafkaConsumer(topic, bootstrap_servers=self.cluster.bootstrap, auto_offset_reset="earliest",
                                          consumer_timeout_ms=20_000)) as consumer:
             self.assertEqual(offsets, [next(consumer).offset for _ in offsets])
+
+    def assert_retention_is_checked(self, kafka):
+        self.cluster.command("topic", "create", "defaults", "-p", "1", "-c", "retention.ms=-1")
+        export = ["export", kafka.data(0), "--topic=defaults"]
+        refused = self.cluster.command(*export, check=False)
+        self.assertEqual(1, refused.returncode)
+        self.assertIn("--add-config 'cleanup.policy=delete,retention.bytes=-1,retention.ms=-1'", refused.stderr)
+        self.cluster.command(*export, "--accept-loss", "--dry-run")
+
+    def assert_offsets_can_be_set(self, kafka, printed):
+        """With the commands that the export printed."""
+        tool, script = [shlex.split(command.replace("HOST:PORT", bootstrap_of(kafka))) for command in re.findall("run `(.*)`", printed)]
+        clients.java("consumer-groups", *tool[1:])
+        committed = backups.committed(kafka, "readers")
+        self.assertEqual([17, 300], [committed["codecs" + BACK, partition][0] for partition in (0, 4)])
+        run([*script, "--timeout-ms", "60000"], 120, environment={"PATH": f"{Path(BINARY).parent}:{os.environ['PATH']}"})
+        self.assertRegex(run([BINARY, "group", "describe", "packers", "-b", bootstrap_of(kafka)]).stdout, rf"\ntrimmed{BACK} +0 +6 ")
 
     def test_there_and_back(self):
         kafka = self.start_kafka()
@@ -131,10 +152,15 @@ class ImportAndExport(ClusterTest):
         self.assert_other_clients_read("compacted" + BACK, wanted["compacted"][0])
 
         export = ["export", kafka.data(0), *(f"--topic={topic}{BACK}" for topic in TOPICS)]
-        self.cluster.command(*export)
+        self.assert_retention_is_checked(kafka)
+        self.assertIn(f"internal topic {changelog} is not", self.cluster.command(*export, check=False).stderr)
+        self.cluster.command("topic", "delete", changelog, "--now")
+        self.cluster.command("group", "reset-offsets", "packers", "--share", "--topic", "trimmed" + BACK + ":0", "--to-offset", "6")
+        exported = self.cluster.command(*export)
         self.assertIn("never overwrites", self.cluster.command(*export, check=False).stderr)
         kafka.start()
         self.assertEqual(wanted, self.view(kafka, BACK))
+        self.assert_offsets_can_be_set(kafka, exported.stderr)
         producer = wire.stored_batches(kafka, "codecs")[0]["producer"]
         for cluster in (self.cluster, kafka):
             self.assertEqual((0, 300), write_once(cluster, "codecs" + BACK, producer), "a new producer may have the id of a copied one")
