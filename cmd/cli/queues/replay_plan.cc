@@ -203,7 +203,8 @@ Result<ReplayPlan> PlanReplay(const Arguments& arguments, const LetterChoice& ch
                              .progress_group = ReplayProgressGroup(group, words),
                              .is_chosen = std::move(is_chosen),
                              .selection = fmt::format("{}", fmt::join(words, "\n")),
-                             .from_beginning = arguments.Has("--again")}};
+                             .from_beginning = arguments.Has("--again"),
+                             .trusts_copies = arguments.Has("--accept-loss")}};
   if (!out.options.from_beginning) {
     KRONIKA_ASSIGN(out.options.earlier, FindEarlierReplays(group, out.options, cluster));
   }

@@ -48,9 +48,13 @@ DeadLetter ParseDeadLetter(const wal::RecordView& record) {
   return out;
 }
 
+bool HasHigherEpoch(const DeadLetter& letter, const RecordContent& record) {
+  return letter.source_epoch && record.leader_epoch > *letter.source_epoch;
+}
+
 // A mirror or a restore raises the epochs too, but keeps the timestamps.
 bool IsNewerThan(const DeadLetter& letter, const RecordContent& record) {
-  if (letter.source_epoch && record.leader_epoch <= *letter.source_epoch) return false;
+  if (letter.source_epoch && !HasHigherEpoch(letter, record)) return false;
   const std::int64_t skew_ms = letter.source_epoch ? 0 : kProducerClockSkewMs;
   return record.timestamp - skew_ms > letter.content.timestamp;
 }
@@ -190,6 +194,13 @@ Result<std::optional<RecordContent>> DeadLetterReplay::FindContent(DeadLetter& l
   }
   const auto found = fetched_.find(letter.source_offset);
   if (found == fetched_.end() || IsNewerThan(letter, found->second)) return std::nullopt;
+  if (HasHigherEpoch(letter, found->second) && !options_.trusts_copies) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "the topic was restored, mirrored or recreated after this record's dead letter, so "
+                "it may be another record; leave out older letters with --since, or take it with "
+                "--accept-loss",
+                letter.source.Describe() + ", offset " + std::to_string(letter.source_offset));
+  }
   return found->second;
 }
 

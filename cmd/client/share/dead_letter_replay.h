@@ -60,6 +60,7 @@ struct ReplayOptions {
   std::string selection = {};  // stored with the position, for replays with another selection
   std::vector<EarlierReplay> earlier = {};  // what these have replayed is left out
   bool from_beginning = false;              // whatever the progress group has committed
+  bool trusts_copies = false;  // it takes an old record whose epoch is above its letter's
   bool dry_run = false;
   wal::Codec codec = wal::Codec::kNone;
   Milliseconds patience{};

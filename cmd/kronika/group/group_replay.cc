@@ -128,8 +128,7 @@ CommandList GroupReplayCommands() {
              .help = "The dead-letter topic; by default the one in the group's config"},
             {.name = "--again", .help = "Also replay what an earlier run has replayed"},
             {.name = "--accept-loss",
-             .help =
-                 "Replay into compacted topics, where records replace newer values of their keys"},
+             .help = "Replay into a topic that is compacted, or was restored or mirrored since"},
             {.name = "--compression",
              .value = "none|gzip|snappy|lz4|zstd",
              .help = "Compression codec for the replayed records",

@@ -100,12 +100,14 @@ class DeadLetters(QueueTest):
 
     def test_a_replay_takes_no_record_of_a_recreated_topic(self):
         queue, _ = self.with_target()
-        queue.write([Record(b"failed")])
-        reject(queue, 1)
-        queue.reaches(1, 0)
+        queue.write(2)
+        reject(queue, 2)
+        queue.reaches(2, 0)
         self.cluster.command("topic", "delete", queue.name)
         queue.create().write([Record(b"another")])
+        queue.write([Record(b"perhaps a copy")], time_ms=now_ms() - 3_600_000)
         self.assertEqual((1, 0, 1), self.replay(queue, "--topic", queue.name))
+        self.assertEqual((0, 1, 0), self.replay(queue, "--topic", queue.name, "--accept-loss"))
 
     def test_a_replay_that_fails_skips_nothing_and_reads_content_from_the_topic(self):
         queue, target = self.with_target()

@@ -70,7 +70,7 @@ Status ReplayPart(const Form& form, bool dry_run, Inquiry& inquiry, Json& out) {
   KRONIKA_ASSIGN(auto plan, cmd::PlanReplay(arguments, choice, inquiry.cluster(), on_skipped));
   if (!plan.loss.empty()) {
     return Fail(ErrorCode::kInvalidArgument,
-                plan.loss + "; enter other topics, or choose to replace newer values");
+                plan.loss + "; enter other topics, or accept the loss");
   }
   const std::string& topic = plan.options.dead_letter_topic;
   KRONIKA_TRY(inquiry.DescribeTopic(topic));

@@ -125,7 +125,7 @@ export function Replay({ group }) {
       </label>
       <label>
         <input type="checkbox" name="accept-loss" />
-        In compacted topics, replace newer values of the same keys
+        Accept loss: also replay into a topic that is compacted, or was restored or mirrored since
       </label>
       <p class="quiet" role="status">
         {progress}
