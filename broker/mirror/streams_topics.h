@@ -17,6 +17,17 @@ inline bool NamesRepartitionTopic(std::string_view name) {
   return name.ends_with("-repartition");
 }
 
+// The application of an internal topic: the longest beginning of its name that is a group's id, and
+// leaves a NAME. Empty if there is none.
+inline std::string_view FindApplicationOf(std::string_view topic, const auto& groups) {
+  std::string_view id = topic.substr(0, topic.rfind('-'));
+  while (id.contains('-')) {
+    id = id.substr(0, id.rfind('-'));
+    if (groups.contains(std::string(id))) return id;
+  }
+  return {};
+}
+
 // Whether no retention limit, but only the application, deletes the topic's records. It deletes
 // those that it has processed and committed.
 inline bool IsPurgedOnlyByStreams(const metadata::Topic& topic) {

@@ -98,8 +98,10 @@ Status AddLog(Directories directories, Uuid id, Contents& out, Watcher& watcher)
   return {};
 }
 
-Status ReadGroups(Directories directories, const KafkaTopic& offsets, bool counts_are_inferred,
-                  Contents& out, Watcher& watcher) {
+// Returns the ids of all groups, also those that read none of the imported topics.
+Result<std::vector<std::string>> ReadGroups(Directories directories, const KafkaTopic& offsets,
+                                            bool counts_are_inferred, Contents& out,
+                                            Watcher& watcher) {
   KafkaGroups all;
   std::size_t missing = 0;
   for (const auto& [number, replicas] : offsets.replicas) {
@@ -124,7 +126,9 @@ Status ReadGroups(Directories directories, const KafkaTopic& offsets, bool count
                     "group reset-offsets GROUP --share`",
                     FirstNames(std::vector(all.share_groups.begin(), all.share_groups.end()))));
   }
+  std::vector<std::string> ids;
   for (const auto& [group, committed] : all.committed) {
+    ids.push_back(group);
     for (const auto& [where, offset] : committed) {
       if (out.Has(where)) {
         out.groups[group][where] = offset;
@@ -136,7 +140,7 @@ Status ReadGroups(Directories directories, const KafkaTopic& offsets, bool count
       }
     }
   }
-  return {};
+  return ids;
 }
 
 // What Kafka does where neither a topic, a dynamic config nor server.properties says otherwise.
@@ -206,11 +210,13 @@ Result<Contents> ReadKafka(Directories directories, const RestoreChoices& choice
   if (kafka.topics.contains(schemas) && !IsWanted(schemas, choices))
     watcher.Warn(SchemasLeftOutText());
   const auto offsets = kafka.topics.find(std::string(kOffsetsTopic));
-  if (choices.groups && offsets != kafka.topics.end())
-    KRONIKA_TRY(
-        ReadGroups(directories, offsets->second, /*counts_are_inferred=*/!logged, out, watcher));
   Contents all;
-  all.groups = out.groups;
+  if (choices.groups && offsets != kafka.topics.end()) {
+    KRONIKA_ASSIGN(const auto ids, ReadGroups(directories, offsets->second,
+                                              /*counts_are_inferred=*/!logged, out, watcher));
+    all.groups = out.groups;
+    for (const std::string& id : ids) all.groups.try_emplace(id);
+  }
   for (const auto& [name, from] : kafka.topics) all.topics.emplace_back(name);
   if (WarnOfLeftOutStreamsTopics(all, choices, watcher)) out.is_incomplete = true;
   return out;

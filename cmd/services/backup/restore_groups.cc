@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/plural.h"
+#include "broker/mirror/streams_topics.h"
 #include "cmd/client/share_groups.h"
 #include "cmd/services/backup/leaders.h"
 
@@ -102,7 +103,8 @@ bool WarnOfLeftOutStreamsTopics(const Contents& all, const RestoreChoices& choic
     for (auto topic = std::ranges::lower_bound(all.topics, prefix, {}, &StoredTopic::name);
          topic != all.topics.end() && topic->name.starts_with(prefix); ++topic) {
       const std::string& name = topic->name;
-      if (!name.ends_with("-changelog") && !name.ends_with("-repartition")) continue;
+      if (!broker::NamesChangelogTopic(name) && !broker::NamesRepartitionTopic(name)) continue;
+      if (broker::FindApplicationOf(name, all.groups) != group) continue;
       if (std::ranges::contains(new_names, name)) continue;
       watcher.Warn(fmt::format(
           "group {}: its offsets are included, but its internal topic {} is not, so Kafka Streams "

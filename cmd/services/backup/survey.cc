@@ -109,7 +109,8 @@ Result<Survey> ReadMetadata(Cluster& cluster, const SurveyScope& scope, Watcher&
     out.infos.push_back(std::move(each));
   }
   if (!scope.settings) return out;
-  KRONIKA_TRY(ReadTenants(cluster, scope.groups, out.contents.settings, watcher));
+  KRONIKA_ASSIGN(out.groups_without_configs,
+                 ReadTenants(cluster, scope.groups, out.contents.settings, watcher));
   KRONIKA_TRY(ReadSettings(cluster, info, scope.access, out.contents.settings, watcher));
   return out;
 }
@@ -162,18 +163,33 @@ void WarnIfSchemasAreLeftOut(Cluster& cluster, Watcher& watcher) {
   watcher.Warn(SchemasLeftOutText());
 }
 
+// Without its configs, a restored group could drop rejected records, or read aborted ones.
+Status CheckGroupConfigsAreIncluded(const Survey& survey) {
+  for (const std::string& group : survey.groups_without_configs) {
+    if (!survey.contents.groups.contains(group) && !survey.contents.share_groups.contains(group))
+      continue;
+    return Fail(ErrorCode::kDenied,
+                "the backup would have its offsets without its configs: grant DESCRIBE_CONFIGS on "
+                "it, or use --no-groups",
+                "group " + group);
+  }
+  return {};
+}
+
 // A restore could not detect that the backup lacks an application's internal topics.
 Status CheckStreamsStateIsIncluded(Cluster& cluster, const SurveyScope& scope,
                                    const GroupOffsets& groups, Watcher& watcher) {
   if (scope.topics.empty() || groups.empty()) return {};
   KRONIKA_ASSIGN(const auto info, cluster.Describe(std::nullopt));
   Contents all{.groups = groups};
+  KRONIKA_ASSIGN(const auto others, client::ListGroups(cluster, {}));
+  for (const client::ListedGroup& other : others) all.groups.try_emplace(other.group);
   for (const client::TopicInfo& topic : info.topics) all.topics.emplace_back(topic.name);
   RestoreChoices chosen;
   for (const std::string& name : scope.topics) chosen.topics[name] = name;
   if (!WarnOfLeftOutStreamsTopics(all, chosen, watcher) || scope.accepts_loss) return {};
   return Fail(ErrorCode::kInvalidArgument,
-              "nothing was written, because the backup would lack an application's state: follow "
+              "nothing was written, because the copy would lack an application's state: follow "
               "the warnings above, or specify --accept-loss");
 }
 
@@ -214,6 +230,7 @@ Result<Survey> SurveyCluster(Cluster& cluster, const SurveyScope& scope, Watcher
   if (scope.topics.empty())
     KRONIKA_TRY(cluster.RetryWhileUnavailable([&] { return CheckNoneIsHidden(cluster, *out); }));
   KRONIKA_TRY(TakeCut(cluster, scope, *out, watcher));
+  KRONIKA_TRY(CheckGroupConfigsAreIncluded(*out));
   KRONIKA_TRY(CheckStreamsStateIsIncluded(cluster, scope, out->contents.groups, watcher));
   if (const auto schemas = out->FindSchemas()) {
     const Status read = ReadEnds(cluster, out->contents.topics[*schemas]);
@@ -259,7 +276,7 @@ Result<SourceFacts> SurveySource(client::Cluster& cluster, const std::vector<std
   const SurveyScope scope{.topics = topics, .settings = false, .skips_denied = true};
   KRONIKA_ASSIGN(auto survey, ReadMetadata(cluster, scope, watcher));
   KRONIKA_ASSIGN(auto out, ReadSourceFacts(cluster, std::move(survey.contents), watcher));
-  const Status read = ReadTenants(cluster, /*with_groups=*/true, out.contents.settings, watcher);
+  const auto read = ReadTenants(cluster, /*with_groups=*/true, out.contents.settings, watcher);
   if (!read && read.error().code == ErrorCode::kShutdown) return std::unexpected(read.error());
   if (!read) out.unread["quotas and group configs"] = read.error().text;
   return out;

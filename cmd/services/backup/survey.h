@@ -40,6 +40,7 @@ struct Survey {
   Contents contents;                     // its logs have neither folders nor segments
   std::vector<client::TopicInfo> infos;  // one for each topic of the contents
   CutFacts cut = {};
+  std::vector<std::string> groups_without_configs = {};  // the user may not read those
 
   // Takes out the topic at this place, which was deleted, with its groups' offsets.
   void LeaveOut(std::size_t at, Watcher& watcher);

@@ -45,6 +45,9 @@ Result<bool> SetOrWarn(Cluster& cluster, const client::ConfigChange& change, boo
 }
 
 Result<bool> HasShareGroup(Cluster& cluster, const std::string& group) {
+  // Asking for a coordinator would make this topic, also in a dry run.
+  const auto offsets_topic = cluster.DescribeTopic("__consumer_offsets");
+  if (!offsets_topic && offsets_topic.error().code == ErrorCode::kNotFound) return false;
   client::Coordinator coordinator(cluster, group);
   const auto found = client::DescribeShareGroup(coordinator, client::Now() + PatienceOf(cluster));
   if (!found) return std::unexpected(found.error());
@@ -62,6 +65,16 @@ void WarnOfEndedRecords(const std::string& group, const std::pair<std::string, s
                      "group {0} gets {1}={2}, which expires records without delivering them, "
                      "including restored ones; `kronika group config {0} --reset {1}` keeps them",
                      group, name, value));
+}
+
+// A dry run lacks those broker configs, under which the source has accepted the groups' configs.
+bool BringsRulesOfGroups(const Settings& settings) {
+  const auto of_all = settings.configs.find(kAllBrokers);
+  return of_all != settings.configs.end() &&
+         std::ranges::any_of(of_all->second, [](const auto& each) {
+           return each.first.starts_with("errors.deadletterqueue.") ||
+                  each.first.starts_with("group.");
+         });
 }
 
 bool HasBacklog(const Contents& contents, const std::string& group) {
@@ -106,33 +119,38 @@ Result<bool> RestoreConfigsOfGroup(Cluster& cluster, const Contents& contents,
     }
     (name == metadata::kDeadLetterTopicConfig ? dead_letters : edits).push_back({name, value});
   }
+  if (dry_run && BringsRulesOfGroups(contents.settings)) return expires_backlog;
   const auto owner = ConfigOwner::Group(group);
   KRONIKA_ASSIGN(const bool has_configs,
                  SetOrWarn(cluster, {owner, edits}, dry_run, "its configs are skipped", watcher));
   KRONIKA_ASSIGN(const bool has_dead_letters,
                  SetOrWarn(cluster, {owner, dead_letters}, dry_run,
                            "until one is set, its rejected records are dropped", watcher));
-  return expires_backlog || !has_configs || !has_dead_letters;
+  const bool is_restored = contents.groups.contains(group) || contents.share_groups.contains(group);
+  return expires_backlog || (is_restored && !(has_configs && has_dead_letters));
 }
 
 }  // namespace
 
-Status ReadTenants(Cluster& cluster, bool with_groups, Settings& out, Watcher& watcher) {
+Result<std::vector<std::string>> ReadTenants(Cluster& cluster, bool with_groups, Settings& out,
+                                             Watcher& watcher) {
   KRONIKA_ASSIGN(out.quotas, EmptyIfUnsupported(client::DescribeQuotas(cluster, {})));
-  if (!with_groups) return {};
+  std::vector<std::string> denied;
+  if (!with_groups) return denied;
   KRONIKA_ASSIGN(const auto groups, EmptyIfUnsupported(client::ListGroupsWithConfigs(cluster)));
   for (const std::string& group : groups) {
     KRONIKA_TRY(watcher.Passed(0, 0));
     auto configs = ConfigsOfGroup(cluster, group);
     if (client::IsDenied(configs)) {
-      return Fail(ErrorCode::kDenied,
-                  "its configs need DESCRIBE_CONFIGS on it, unless groups are left out",
-                  "group " + group);
+      watcher.Warn("the configs of group " + group +
+                   " are skipped: they need DESCRIBE_CONFIGS on it");
+      denied.push_back(group);
+      continue;
     }
     KRONIKA_TRY(configs);
     if (!configs->empty()) out.group_configs[group] = std::move(*configs);
   }
-  return {};
+  return denied;
 }
 
 Result<bool> RestoreGroupConfigs(Cluster& cluster, const Contents& contents, bool dry_run,

@@ -8,9 +8,10 @@
 
 namespace kronika::backup {
 
-// A cluster that is too old to list them has none. kDenied: the caller may not read
-// some group's configs.
-Status ReadTenants(client::Cluster& cluster, bool with_groups, Settings& out, Watcher& watcher);
+// A cluster that is too old to list them has none. Returns the groups whose configs
+// the caller may not read.
+Result<std::vector<std::string>> ReadTenants(client::Cluster& cluster, bool with_groups,
+                                             Settings& out, Watcher& watcher);
 
 // These two set what the cluster lacks. What it will never take is left out with a warning, and
 // so are the filter and the lifetime of a group that it knows. The first returns whether a group may

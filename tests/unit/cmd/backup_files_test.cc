@@ -33,6 +33,13 @@ TEST_F(BackupFiles, AnApplicationNeedsItsInternalTopicsUnderTheirOwnNames) {
   EXPECT_EQ(warnings_, "");
   EXPECT_TRUE(is_loss({.topics = {{"in", "in"}}}));
   EXPECT_TRUE(is_loss({.topics = {{"in", "in"}, {changelog, "renamed"}}}));
+  all.groups.clear();
+  all.groups["app-counts"][{"in", 0}].offset = 1;
+  EXPECT_FALSE(is_loss({.topics = {{"in", "in"}}})) << "the name has no store";
+  all.topics.front().name = "app-counts-v2-totals-changelog";
+  EXPECT_TRUE(is_loss({.topics = {{"in", "in"}}}));
+  all.groups["app-counts-v2"];
+  EXPECT_FALSE(is_loss({.topics = {{"in", "in"}}})) << "it is another application's";
 }
 
 TEST_F(BackupFiles, TheRestoredAclsDecideWhetherEnforcingLocksOut) {

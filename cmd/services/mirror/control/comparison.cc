@@ -203,7 +203,7 @@ Status AddLeftOutChangelogs(const Sides& sides, Differences& out) {
   const auto is_copied = [&](const auto& each) {
     return each.second.offset >= 0 && IsPaired(sides, each.first.topic);
   };
-  std::map<std::string_view, bool> resumes_here;
+  std::map<std::string, bool, std::less<>> resumes_here;
   for (const std::string& group : sides.source_offsets->not_selected) resumes_here[group] = false;
   for (const auto& [group, offsets] : sides.source_offsets->groups) {
     if (group.second != client::GroupKind::kShare)
@@ -213,9 +213,7 @@ Status AddLeftOutChangelogs(const Sides& sides, Differences& out) {
     if (!broker::NamesChangelogTopic(each.name) || selects(each.name) ||
         IsSameTopic(each, sides.image.FindTopic(each.name)))
       continue;
-    std::string_view group = each.name;
-    while (group.contains('-') && !resumes_here.contains(group))
-      group = group.substr(0, group.rfind('-'));
+    const std::string_view group = broker::FindApplicationOf(each.name, resumes_here);
     const auto owner = resumes_here.find(group);
     if (owner != resumes_here.end() && owner->second)
       out.push_back(
