@@ -6,6 +6,7 @@
 
 import json
 import sys
+import unittest
 from pathlib import Path
 from typing import ClassVar
 
@@ -13,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import clients
 import members
 import results
-from cluster import ClusterTest
+from cluster import PEER_IS_KAFKA, ClusterTest
 from further_dirs import WithDirs
 from process import wait_for
 from scenes import Scene, with_java, with_links
@@ -97,7 +98,6 @@ class DirScenes(WithDirs):
         self.reassign("--execute", "light", second)
         self.reassign("--cancel --preserve-throttles", "light", second)
         self.reassign("--execute", "light", {1: self.path(1, 7)})
-        self.reassign("--execute", "light", {1: self.path(1, 0) + "/"})
         self.reassign("--execute", "light", {1: "data"})
         self.reassign("--verify --replica-alter-log-dirs-throttle 1", "light", first)
 
@@ -116,6 +116,12 @@ class DirScenes(WithDirs):
         self.reassign("--verify", "light", elsewhere)
         self.describe("light")
         self.scene.compare("log_dirs_moves", STARTED_IN_VAIN)
+
+    @unittest.skipIf(PEER_IS_KAFKA, "Kafka compares the paths of a plan as text")
+    def test_a_plan_may_spell_a_directory_with_a_slash(self):
+        self.create("spelled", ["record"])
+        self.scene.run("reassign-partitions", "--execute", *self.plan("spelled", {1: self.path(1, 1) + "/"}))
+        self.await_places("spelled", {1: self.path(1, 1)})
 
     def test_throttle_and_cancel(self):
         first, second = {1: self.path(1, 0)}, {1: self.path(1, 1)}

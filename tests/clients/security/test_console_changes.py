@@ -310,7 +310,7 @@ class Visitors(VisitorTest):
         self.assertEqual(["10"], [each["records"] for each in part["sources"]])
         self.assertEqual(404, self.ask("replay", form | {"id": "earlier"}, self.login)[0])
         for resource in (("describe", "group", topic), ("read", "group", f"{topic}.replay"), ("read", "topic", letters),
-                         ("describe", "topic", topic), ("describe-configs", "topic", topic)):
+                         ("describe", "topic", topic), ("describe_configs", "topic", topic)):
             self.cluster.allow("User:bob", *resource)
         self.log_in("bob")
         self.assertEqual(403, self.ask("replay", form, self.login)[0])
