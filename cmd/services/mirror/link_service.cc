@@ -27,6 +27,8 @@ constexpr std::array kLinkApis = {kafka::ApiKey::kApiVersions,
                                   kafka::ApiKey::kDescribeShareGroupOffsets,
                                   kafka::ApiKey::kAlterShareGroupOffsets,
                                   kafka::ApiKey::kIncrementalAlterConfigs,
+                                  kafka::ApiKey::kDescribeProducers,
+                                  kafka::ApiKey::kListTransactions,
                                   kafka::ApiKey::kDescribeTransactions,
                                   kafka::ApiKey::kInitProducerId};
 constexpr host::ServiceSpec kLinkSpec{.name = "mirror-link", .threads = 4, .apis = kLinkApis};
