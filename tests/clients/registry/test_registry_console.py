@@ -180,8 +180,8 @@ class Visitors(VisitorTest):
         self.open("records", topic=source)
         self.element("td.value button").click()
         self.click("Resend")
-        self.element("dialog.change [name=topic]").clear()
-        self.element("dialog.change [name=topic]").send_keys(topic)
+        # As a person does, since clear() sends no input event: Ctrl+A, and the new name.
+        self.element("dialog.change [name=topic]").send_keys("\ue009a\ue000", topic)
         self.element("[name=unchecked]")
         self.element("dialog.change .primary").click()
         self.expect_text("its consumers may fail on this value", REFUSAL)
