@@ -14,6 +14,8 @@
 namespace kronika::broker {
 namespace {
 
+constexpr Duration kFlushPatience = std::chrono::seconds(10);
+
 // Empty: it is not known, or another group has it.
 std::string FolderOfFenced(GroupId group, const Fences& fences, FolderOwners& owners,
                            const metadata::Image& first) {
@@ -31,7 +33,6 @@ std::string FolderOfFenced(GroupId group, const Fences& fences, FolderOwners& ow
 // has no room must not stop the recovery, so the wait is limited.
 void FlushReplacedReplicas(Replicas& replicas, const metadata::Image& first,
                            std::vector<wal::Step>& steps) {
-  constexpr Duration kFlushPatience = std::chrono::seconds(10);
   std::vector<wal::Step> flushes;
   for (auto at = replicas.WalkFrom({}); at; at = replicas.WalkFrom({at->group.value + 1})) {
     ReplicaLog& log = replicas.FindGroup(at->group)->log();

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <functional>
 #include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "broker/partition/replica_tiers.h"
@@ -35,8 +36,9 @@ Discards::Topics ChooseByBytes(std::vector<DiscardCandidate> candidates, std::ui
   std::uint64_t freed = 0;
   for (const DiscardCandidate& each : candidates) freed += each.local.bytes;
   if (freed < lack) return {};
-  std::ranges::stable_sort(candidates, std::greater(), [](const DiscardCandidate& each) {
-    return std::pair(each.local.is_tiered, each.topic->hidden.value_or(metadata::Grace()).until_ms);
+  std::ranges::sort(candidates, std::greater(), [](const DiscardCandidate& each) {
+    return std::tuple(each.local.is_tiered, each.topic->hidden.value_or(metadata::Grace()).until_ms,
+                      each.topic->id);
   });
   Discards::Topics out;
   for (const DiscardCandidate& each : candidates) {

@@ -107,7 +107,7 @@ InitialTopics TakeInitialTopics(Settings& settings, const Surroundings& surround
 
 void CheckMayCreateTopics(const std::vector<std::string>& super_users, Settings& settings,
                           const Surroundings& surroundings) {
-  if (!surroundings.IsFirstStart() || std::ranges::contains(super_users, metadata::kAnonymous))
+  if (!surroundings.IsFirstStart() || std::ranges::count(super_users, metadata::kAnonymous) > 0)
     return;
   settings.Refuse(kTopicsVariable,
                   "the authorizer would deny the anonymous client that creates the topics. Remove "

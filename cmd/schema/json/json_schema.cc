@@ -150,7 +150,9 @@ class JsonSchema final : public Schema {
  private:
   Result<json::PayloadValidator> CompileValidator() const {
     // As a new schema, since a stored one's malformed keywords would be ignored.
-    auto validator = BuildNodes(Origin::kNew).and_then(json::PayloadValidator::Compile);
+    const auto nodes = BuildNodes(Origin::kNew);
+    auto validator =
+        nodes ? json::PayloadValidator::Compile(*nodes) : std::unexpected(nodes.error());
     if (validator) return validator;
     return Fail(ErrorCode::kUnsupported,
                 "no value can be validated with this JSON Schema: " + validator.error().text);

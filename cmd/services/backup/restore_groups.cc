@@ -105,7 +105,7 @@ bool WarnOfLeftOutStreamsTopics(const Contents& all, const RestoreChoices& choic
       const std::string& name = topic->name;
       if (!broker::NamesChangelogTopic(name) && !broker::NamesRepartitionTopic(name)) continue;
       if (broker::FindApplicationOf(name, all.groups) != group) continue;
-      if (std::ranges::contains(new_names, name)) continue;
+      if (std::ranges::count(new_names, name) > 0) continue;
       watcher.Warn(fmt::format(
           "group {}: its offsets are included, but its internal topic {} is not, so Kafka Streams "
           "would resume without its state; add all its internal topics under their own names, or "

@@ -38,8 +38,8 @@ Result<bool> SetOrWarn(Cluster& cluster, const client::ConfigChange& change, boo
                        std::string_view consequence, Watcher& watcher) {
   if (change.edits.empty()) return true;
   const Status set = client::AlterConfigs(cluster, change.owner, change.edits, dry_run);
-  if (set || set.error().code != ErrorCode::kInvalidArgument)
-    return set.transform([] { return true; });
+  if (set) return true;
+  if (set.error().code != ErrorCode::kInvalidArgument) return std::unexpected(set.error());
   watcher.Warn(fmt::format("{}; {}", set.error().Describe(), consequence));
   return false;
 }

@@ -136,7 +136,8 @@ class DeadLetters(QueueTest):
         letters = [*target.read().values()]
         source = {"topic": queue.name, "partition": "0", "group": queue.name}
         self.assertEqual([source | {"offset": "1", "delivery.count": "1"}, source | {"offset": "2", "delivery.count": "2"}],
-                         [{key: text for key, text in about(letter).items() if key not in ("message", "leader.epoch")} for letter in letters])
+                         [{key: text for key, text in about(letter).items() if key not in ("message", "leader.epoch")}
+                          for letter in letters])
         self.assertRegex(about(letters[0])["message"], "reject")
         self.assertRegex(about(letters[1])["message"], "deliver")
         self.assertEqual([(None, None, HEADERS)] * 2, [(letter.key, letter.value, len(letter.headers)) for letter in letters])

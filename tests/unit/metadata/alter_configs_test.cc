@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "metadata/configs/live_configs.h"
+#include "metadata/image/format_version.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {

@@ -36,7 +36,8 @@ Result<Batch> CutFront(const Batch& batch, std::int64_t start) {
     header.max_timestamp = std::max(header.max_timestamp, record.timestamp);
     ++header.record_count;
   }
-  return writer.Finish(header).transform(Parsed);
+  KRONIKA_ASSIGN(auto cut, writer.Finish(header));
+  return Parsed(std::move(cut));
 }
 
 }  // namespace

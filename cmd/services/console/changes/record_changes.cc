@@ -86,10 +86,9 @@ Status RequireCopyMatches(const Form& form, const wal::NewRecord& record, bool i
                                : std::unexpected(registry.error());
   if (!latest) return RequireNoSchema(latest, subject);
   client::SchemaCache schemas(std::move(*registry));
+  const auto framed = schema::Unframe(AsBytes(*data), header);
   const Status matches =
-      schema::Unframe(AsBytes(*data), header).and_then([&](const schema::Framed& framed) {
-        return CheckEncoded(schemas, subject, framed);
-      });
+      framed ? CheckEncoded(schemas, subject, *framed) : std::unexpected(framed.error());
   if (matches) return {};
   return Fail(ErrorCode::kInvalidArgument,
               fmt::format("the topic has a schema in the subject {}, and its consumers may fail on "
