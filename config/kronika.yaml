@@ -337,6 +337,9 @@ data_dir: /var/lib/kronika
 #   local.retention.ms: -2
 #   # Maximum age of a segment before it is rolled and compacted, regardless of the dirty ratio.
 #   max.compaction.lag.ms: 9223372036854775807
+#   # Maximum size of one record of a producer's compressed batch, after decompression. It does not
+#   # apply to records that are stored, mirrored or restored.
+#   max.decompressed.message.bytes: 67108864
 #   # Maximum size of a record batch, as compressed by the producer. The smallest journal
 #   # (write-ahead log) among the replicas also limits it, to 41,938,944 bytes with the default
 #   # journal size.
