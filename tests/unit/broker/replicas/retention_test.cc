@@ -181,6 +181,7 @@ TEST_F(CompactorTest, AFailingLogIsNamedUntilAPassSucceedsOrItIsCompactedNoMore)
   RemovedWithinAMinute();
   EXPECT_EQ(compactor_.SummarizeFailures().count, 1U);
   disk_.ClearFaults();
+  RemovedWithinAMinute();  // the pause after a failure
   EXPECT_EQ(RemovedWithinAMinute(), 3U);
   EXPECT_EQ(compactor_.SummarizeFailures().count, 0U);
 }
