@@ -7,6 +7,7 @@
 #include <ranges>
 
 #include "base/steps.h"
+#include "broker/coordinator/group/state/displaced_offsets.h"
 #include "broker/model/audit_log.h"
 #include "broker/node/broker.h"
 #include "broker/node/server.h"
@@ -102,7 +103,7 @@ Result<ConsoleRows> ConsoleAnswers::OfGroup(const std::string& name, const Calle
   for (const Coordinated& each : broker_.CoordinatedHere()) {
     if (allowed) break;
     for (const auto& [topic, partitions] : each.map->OffsetsOf(name)) {
-      KRONIKA_TRY(RequireDescribe(caller, {ResourceType::kTopic, topic}));
+      KRONIKA_TRY(RequireDescribe(caller, {ResourceType::kTopic, TopicNameOfKey(topic)}));
       allowed = true;
     }
   }
@@ -127,7 +128,8 @@ ConsoleAnswers::Gather ConsoleAnswers::GroupsOfTopic(const std::string& topic,
     std::size_t lookups = 0;
     const auto visit = [&](const std::string& group, const GroupMap::Offsets& offsets) {
       if (++lookups > kLookupsPerStep || bytes > kGroupListBytesMax) return false;
-      const auto found = offsets.find(topic);
+      auto found = offsets.find(DisplacedName(topic, live->id));
+      if (found == offsets.end()) found = offsets.find(topic);
       if (found == offsets.end() || !MayDescribe(caller, {ResourceType::kGroup, group}))
         return true;
       // Offsets of a deleted topic of this name are kept for its return.

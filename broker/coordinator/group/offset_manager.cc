@@ -6,10 +6,13 @@
 
 #include "base/planted.h"
 #include "broker/coordinator/group/mirrored_groups.h"
+#include "broker/coordinator/group/state/displaced_offsets.h"
 #include "broker/model/mirrored_commit.h"
 
 namespace kronika::broker {
 namespace {
+
+constexpr std::uint32_t kVersionOfDisplacedOffsets = 18;
 
 // Commits share a batch only up to this size: one that is too large is refused for all of them.
 constexpr std::size_t kSharedBatchBytesMax = 256 << 10;
@@ -69,6 +72,24 @@ void DropRemovalsOfLocalOffsets(const GroupMap& map, CommitCall& call) {
   });
 }
 
+// Copies the offsets of other topics that the call is about to overwrite.
+std::vector<GroupRecord> DisplaceNamesakes(const GroupContext& context, const CommitCall& call) {
+  std::vector<GroupRecord> out;
+  if (context.image->format_version < kVersionOfDisplacedOffsets) return out;
+  const GroupMap::Offsets& offsets = context.applied.OffsetsOf(call.from.group);
+  for (const OffsetToCommit& item : call.offsets) {
+    const auto partitions = offsets.find(item.topic);
+    if (partitions == offsets.end()) continue;
+    const auto kept = partitions->second.find(item.partition);
+    if (kept == partitions->second.end()) continue;
+    const Uuid& topic = kept->second.topic;
+    if (topic == item.offset.topic || topic.IsZero()) continue;
+    const OffsetKey copy{call.from.group, DisplacedName(item.topic, topic), item.partition};
+    out.push_back({EncodeKey(copy), EncodeValue(kept->second)});
+  }
+  return out;
+}
+
 }  // namespace
 
 OffsetManager::OffsetManager(GroupContext& context, Groups& groups, GroupTime now)
@@ -112,6 +133,8 @@ void OffsetManager::Commit(GroupQueue& queue, ClassicGroup* classic, Commits com
       queue.Answer({ticket, error});
       continue;
     }
+    if (auto copies = DisplaceNamesakes(context_, call); !copies.empty())
+      queue.Propose({}, std::move(copies));
     const std::size_t bytes = RecordBytes(call);
     if (call.transaction != transaction || batch_bytes + bytes > kSharedBatchBytesMax) propose();
     batch_bytes += bytes;
@@ -164,7 +187,12 @@ void OffsetManager::DeleteOffsets(GroupQueue& queue, const ClassicGroup* classic
     out.each.push_back(in_use ? KafkaError::kGroupSubscribedToTopic : KafkaError::kNone);
     const OffsetKey key{queue.name(), topic, partition};
     const bool exists = applied_.FindOffset(key) || applied_.pending().Has(key);
-    if (!in_use && exists) records.push_back({EncodeKey(key), std::nullopt});
+    if (in_use) continue;
+    if (exists) records.push_back({EncodeKey(key), std::nullopt});
+    const metadata::TopicPtr live = context_.image->FindTopic(topic);
+    if (!live) continue;
+    const OffsetKey copy{queue.name(), DisplacedName(topic, live->id), partition};
+    if (applied_.FindOffset(copy) != nullptr) records.push_back({EncodeKey(copy), std::nullopt});
   }
   if (records.empty()) return queue.Answer({ticket, std::move(out)});
   flight.answers.push_back({ticket, std::move(out)});
@@ -272,7 +300,7 @@ OffsetManager::Removal OffsetManager::FindExpired(const std::string& name, Group
   if (!subscribed) return out;
   const bool was_group = stored && !stored->protocol_type.empty();
   for (const auto& [topic, partitions] : applied_.OffsetsOf(name)) {
-    if (std::ranges::binary_search(*subscribed, topic)) continue;
+    if (std::ranges::binary_search(*subscribed, TopicNameOfKey(topic))) continue;
     for (const auto& [partition, offset] : partitions) {
       const std::int64_t since = was_group && !has_members && stored->state_timestamp_ms >= 0
                                      ? stored->state_timestamp_ms

@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "broker/coordinator/group/state/displaced_offsets.h"
 #include "broker/model/consumer_lag.h"
 #include "metadata/image/truncations.h"
 
@@ -20,10 +21,12 @@ constexpr std::size_t kSummaryAsOffsets = 8;
 void AddLag(ConsumerGroupSummary& out, const GroupMap::Offsets& offsets,
             const metadata::Image& image, const Watermarks& watermarks, Instant now) {
   metadata::TopicPtr owner;
-  for (const auto& [topic, partitions] : offsets) {
+  for (const auto& [key_name, partitions] : offsets) {
+    const std::string_view name = TopicNameOfKey(key_name);
     for (const auto& [number, stored] : partitions) {
       if (!owner || owner->id != stored.topic) owner = image.FindStoredTopic(stored.topic);
-      if (owner && (owner->hidden || owner->name != topic)) continue;
+      if (owner ? owner->hidden || owner->name != name : name != key_name) continue;
+      if (IsSuperseded(offsets, key_name, number, stored)) continue;
       ++out.partitions;
       const KnownWatermark* known = watermarks.Find({stored.topic, number});
       if (known == nullptr) continue;

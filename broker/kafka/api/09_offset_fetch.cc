@@ -16,9 +16,12 @@
 #include "metadata/image/truncations.h"
 #include "proto/kafka/offset_fetch.h"
 
+#include <algorithm>
+#include <iterator>
 #include <memory>
 #include <tuple>
 
+#include "broker/coordinator/group/state/displaced_offsets.h"
 #include "broker/kafka/api/group_answer.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
@@ -57,8 +60,10 @@ class Reader {
       }
       topic.name = known ? std::string_view(known->name) : wanted.name;
       for (const std::int32_t number : wanted.partition_indexes) {
-        const auto* stored = map_.FindOffset({group_, topic.name, number});
-        AddPartition(topic, number, known.get(), Live(known.get(), stored));
+        const auto* stored = Live(known.get(), map_.FindOffset({group_, topic.name, number}));
+        if (stored == nullptr && known)
+          stored = FindOffsetOfTopic(map_.OffsetsOf(group_), known->name, known->id, number);
+        AddPartition(topic, number, known.get(), stored);
         if (options_.topics_by_id && !known)
           topic.partitions.back().error_code = KafkaError::kUnknownTopicId;
       }
@@ -70,17 +75,26 @@ class Reader {
   // As in Kafka, a partition whose only offset is pending is not listed.
   template <class Topics>
   bool FillAll(Topics& to) {
-    for (const auto& [name, partitions] : map_.OffsetsOf(group_)) {
+    const GroupMap::Offsets& offsets = map_.OffsetsOf(group_);
+    for (const auto& [key_name, partitions] : offsets) {
+      const std::string_view name = TopicNameOfKey(key_name);
       const auto known = image_.FindTopic(name);
       typename Topics::value_type topic;
       topic.name = name;
       for (const auto& [number, stored] : partitions) {
-        if (const auto* live = Live(known.get(), &stored))
+        const auto* live = Live(known.get(), &stored);
+        if (live != nullptr && !IsSuperseded(offsets, key_name, number, stored))
           AddPartition(topic, number, known.get(), live);
       }
       if (topic.partitions.empty()) continue;
       if constexpr (requires { topic.topic_id; }) topic.topic_id = known->id;
-      to.push_back(std::move(topic));
+      const auto same =
+          name == key_name ? to.end() : std::ranges::find(to, name, &Topics::value_type::name);
+      if (same == to.end()) {
+        to.push_back(std::move(topic));
+      } else {
+        std::ranges::move(topic.partitions, std::back_inserter(same->partitions));
+      }
     }
     return !behind_;
   }

@@ -151,6 +151,36 @@ class Undelete(ClusterTest):
         wait_for(lambda: self.epoch(topic) > successor, 10, "its leader epoch is above its successor's")
         self.assertEqual((["0 a", "1 b"], 1, []), (self.records(topic), self.offset(topic, topic), self.kept(topic)))
 
+    def test_its_offsets_outlast_commits_for_a_new_topic_of_its_name(self):
+        import kafka
+        topic = self.taken_name()
+        ports = [self.cluster.port(i) for i in range(self.BROKERS)]
+        stepped.Producer(ports, topic).offset(topic, topic, 0).end(commit=True).await_markers()
+        self.assertEqual(0, self.offset(topic, topic))
+        self.kronika("topic", "delete", topic)
+        wait_for(lambda: len(self.kept(topic)) == 2, 10, "both are kept")
+        second, first = (f"--id={each['id']}" for each in self.kept(topic))
+        self.restart(*range(self.BROKERS))
+        admin = kafka.KafkaAdminClient(bootstrap_servers=self.cluster.bootstrap)
+        self.addCleanup(admin.close)
+
+        def undeleted(which):
+            self.kronika("topic", "undelete", topic, which)
+            return listed()
+
+        def listed():
+            offsets = admin.list_group_offsets(topic)[topic]
+            self.assertEqual([each.offset for each in offsets.values()] or [-1], [self.offset(topic, topic)])
+            return [each.offset for each in offsets.values()]
+
+        self.assertEqual([1], undeleted(first))
+        self.kronika("group", "reset-offsets", topic, "--topic", topic, "--to-offset", "2")
+        self.assertEqual([2], listed())
+        self.kronika("group", "delete-offsets", topic, "--topic", topic)
+        self.assertEqual([], listed())
+        self.kronika("topic", "delete", topic)
+        self.assertEqual([0], undeleted(second))
+
     def test_now_spares_the_deleted_topic_although_the_request_comes_twice(self):
         topic = self.taken_name()
         kept = self.kept(topic)
