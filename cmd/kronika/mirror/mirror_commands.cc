@@ -28,9 +28,8 @@ constexpr Option kSourceProfile{
         "Connect to the source with the TLS and authentication settings of NAME.properties in the "
         "mirroring brokers' mirror_profiles_dir"};
 
-constexpr Option kAcceptLoss{
-    .name = "--accept-loss",
-    .help = "Promote even if records or group offsets that the source has or had are missing"};
+constexpr Option kAcceptLoss{.name = "--accept-loss",
+                             .help = "Promote despite the losses that a refusal lists"};
 constexpr Option kKeepDeleted{
     .name = "--keep-deleted",
     .help = "Keep the copies of records that the source has deleted, and serve them again"};
@@ -154,7 +153,7 @@ CommandList Verbs() {
                         "Compare the mirrored records and settings with those of the source",
                         {kLinkName, kOnlyTopic}),
       Verb<&PromoteLink>(
-          "promote", "Make mirrored topics writable, once they have all of the source's records",
+          "promote", "Make mirrored topics writable, once they have exactly the source's records",
           {kLinkName, kOnlyTopic, QuietOption("2000"), kAcceptLoss, kKeepDeleted, kWait,
            kDryRunOption}),
       Verb<&FailOverLink>("failover",

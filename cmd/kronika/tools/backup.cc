@@ -168,7 +168,7 @@ constexpr Option kNoAccess{.name = "--no-access",
                            .help = "Skip users, ACLs and the authorization mode"};
 constexpr Option kAcceptLoss{
     .name = "--accept-loss",
-    .help = "Continue even if the warnings report that records will be lost"};
+    .help = "Continue even if the warnings report that records or groups will be lost"};
 
 constexpr Option Rate(std::string_view default_value) {
   return {.name = "--rate",
@@ -238,7 +238,7 @@ CommandList BackupCommands() {
                                      kReplicas, kNoGroups, kAcceptLoss, Rate("0"), kDryRunOption}),
        .run = &Import},
       {.noun = "export",
-       .help = "Write topics into a stopped Apache Kafka's log directories",
+       .help = "Write topics and offsets into a stopped Apache Kafka's log directories",
        .options = WithClientOptions(
            {kDirectories,
             {.name = "--topic",
