@@ -407,12 +407,12 @@ Status Carry(Cluster& cluster, const Contents& contents, std::vector<TopicRestor
   for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Create());
   KRONIKA_TRY(LoadWithoutCopying(cluster, topics, watcher));
   for (TopicRestore& topic : topics) KRONIKA_TRY(topic.Load());
-  // The brokers' configs say which configs a group may have.
-  KRONIKA_TRY(RestoreSettings(cluster, contents.settings, watcher));
   // Before the groups: a restore that goes on leaves the configs of those that have begun alone.
   KRONIKA_TRY(RestoreGroupConfigs(cluster, contents, /*dry_run=*/false, watcher));
   for (const client::GroupKind kind : kGroupKinds)
     KRONIKA_TRY(RestoreGroups(cluster, kind, contents.GroupsOf(kind), watcher));
+  // After the groups, since a DENY may concern whoever restores.
+  KRONIKA_TRY(RestoreSettings(cluster, contents.settings, watcher));
   return EndRestore(cluster, topics);
 }
 

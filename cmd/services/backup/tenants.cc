@@ -67,16 +67,6 @@ void WarnOfEndedRecords(const std::string& group, const std::pair<std::string, s
                      group, name, value));
 }
 
-// A dry run lacks those broker configs, under which the source has accepted the groups' configs.
-bool BringsRulesOfGroups(const Settings& settings) {
-  const auto of_all = settings.configs.find(kAllBrokers);
-  return of_all != settings.configs.end() &&
-         std::ranges::any_of(of_all->second, [](const auto& each) {
-           return each.first.starts_with("errors.deadletterqueue.") ||
-                  each.first.starts_with("group.");
-         });
-}
-
 bool HasBacklog(const Contents& contents, const std::string& group) {
   const auto starts = contents.share_groups.find(group);
   if (starts == contents.share_groups.end()) return false;
@@ -119,7 +109,6 @@ Result<bool> RestoreConfigsOfGroup(Cluster& cluster, const Contents& contents,
     }
     (name == metadata::kDeadLetterTopicConfig ? dead_letters : edits).push_back({name, value});
   }
-  if (dry_run && BringsRulesOfGroups(contents.settings)) return expires_backlog;
   const auto owner = ConfigOwner::Group(group);
   KRONIKA_ASSIGN(const bool has_configs,
                  SetOrWarn(cluster, {owner, edits}, dry_run, "its configs are skipped", watcher));

@@ -133,6 +133,16 @@ class ShareGroupCommands(ClusterTest):
         self.assertIn("gets kronika.share.ttl.ms=60000, which expires records without delivering them", told)
         self.assertEqual(["kronika.share.filter", "kronika.share.ttl.ms"], [each["key"] for each in self.rows("group config", target)])
 
+    def test_a_rejected_dead_letter_topic_is_a_loss(self):
+        source, folder = self.target(), self.folder / "prefixed"
+        for words in ("topic create jobs", "group reset-offsets workers --share --topic jobs --to-earliest",
+                      f"group config workers {DEAD_LETTERS}=dlq.jobs", f"backup {folder}"):
+            self.rows(words, source)
+        target = self.target(broker_defaults="{errors.deadletterqueue.topic.name.prefix: failed-}")
+        told = self.refused(f"restore {folder} --dry-run", target)
+        self.assertIn("its rejected records are dropped", told)
+        self.assertIn("--accept-loss", told)
+
     def test_a_default_of_compaction_spares_a_queue_and_its_restore(self):
         source, folder = self.target(topic_defaults="{cleanup.policy: compact}"), self.folder / "compacting"
         self.rows("topic create later -c kronika.delivery.headers=true", source)
