@@ -1,6 +1,7 @@
 // See lag_history.h.
 #include "broker/admin/metrics/lag_history.h"
 
+#include "broker/coordinator/group/state/displaced_offsets.h"
 #include "broker/model/consumer_lag.h"
 
 namespace kronika::broker {
@@ -53,6 +54,7 @@ bool LagHistory::AddGroup(const std::string& name, const GroupMap::Offsets& offs
   if (sum.group != name) sum = {.group = name};
   for (auto topic = offsets.lower_bound(sum.topic); topic != offsets.end(); ++topic) {
     auto each = topic->second.lower_bound(topic->first == sum.topic ? sum.partition : 0);
+    const std::string topic_name(TopicNameOfKey(topic->first));
     for (; each != topic->second.end(); ++each, ++round_.work) {
       if (round_.work >= round_.step_ends_at) {
         sum.topic = topic->first;
@@ -60,7 +62,8 @@ bool LagHistory::AddGroup(const std::string& name, const GroupMap::Offsets& offs
         return false;
       }
       const PartitionId partition{each->second.topic, each->first};
-      const auto range = find_range(topic->first, partition);
+      if (IsSuperseded(offsets, topic->first, each->first, each->second)) continue;
+      const auto range = find_range(topic_name, partition);
       if (!range || each->second.offset < 0) continue;
       const ConsumerPosition position{.committed = each->second.offset,
                                       .log_start = range->start,

@@ -72,20 +72,68 @@ void DropRemovalsOfLocalOffsets(const GroupMap& map, CommitCall& call) {
   });
 }
 
-// Copies the offsets of other topics that the call is about to overwrite.
-std::vector<GroupRecord> DisplaceNamesakes(const GroupContext& context, const CommitCall& call) {
-  std::vector<GroupRecord> out;
-  if (context.image->format_version < kVersionOfDisplacedOffsets) return out;
+// The sweep after a topic's final deletion misses what an earlier coordinator had not reached.
+bool IsOfPurgedTopic(const metadata::Image& image, const StoredOffset& offset) {
+  return offset.metadata_index <= image.applied && !image.FindStoredTopic(offset.topic);
+}
+
+// Copies the offsets of other topics that the call is about to overwrite. Returns the tombstones
+// of the copies that it supersedes.
+std::vector<GroupRecord> DisplaceNamesakes(const GroupContext& context, GroupQueue& queue,
+                                           const CommitCall& call) {
+  std::vector<GroupRecord> tombstones;
+  if (context.image->format_version < kVersionOfDisplacedOffsets) return tombstones;
+  std::vector<GroupRecord> copies;
+  std::size_t bytes = 0;
   const GroupMap::Offsets& offsets = context.applied.OffsetsOf(call.from.group);
   for (const OffsetToCommit& item : call.offsets) {
-    const auto partitions = offsets.find(item.topic);
-    if (partitions == offsets.end()) continue;
-    const auto kept = partitions->second.find(item.partition);
-    if (kept == partitions->second.end()) continue;
-    const Uuid& topic = kept->second.topic;
-    if (topic == item.offset.topic || topic.IsZero()) continue;
-    const OffsetKey copy{call.from.group, DisplacedName(item.topic, topic), item.partition};
-    out.push_back({EncodeKey(copy), EncodeValue(kept->second)});
+    const StoredOffset* kept = FindUnderKey(offsets, item.topic, item.partition);
+    if (kept != nullptr && kept->topic == item.offset.topic) continue;
+    const auto key_of_copy = [&](const Uuid& topic) {
+      return OffsetKey{call.from.group, DisplacedName(item.topic, topic), item.partition};
+    };
+    if (const OffsetKey own = key_of_copy(item.offset.topic); context.applied.FindOffset(own))
+      tombstones.push_back({EncodeKey(own), std::nullopt});
+    if (kept == nullptr || IsOfPurgedTopic(*context.image, *kept)) continue;
+    const GroupRecord& copy =
+        copies.emplace_back(EncodeKey(key_of_copy(kept->topic)), EncodeValue(*kept));
+    bytes += kRecordOverheadBytes + copy.key.size() + kept->metadata.size();
+    if (bytes < kSharedBatchBytesMax) continue;
+    queue.Propose({}, std::exchange(copies, {}));
+    bytes = 0;
+  }
+  if (!copies.empty()) queue.Propose({}, std::move(copies));
+  return tombstones;
+}
+
+// The group's keys for that partition of the topic that has the name now.
+std::vector<OffsetKey> KeysOfLiveTopic(const GroupContext& context, const OffsetKey& plain) {
+  std::vector<OffsetKey> out;
+  const StoredOffset* stored = context.applied.FindOffset(plain);
+  const metadata::TopicPtr owner =
+      stored != nullptr ? context.image->FindStoredTopic(stored->topic) : nullptr;
+  if (const metadata::TopicPtr live = context.image->FindTopic(plain.topic)) {
+    OffsetKey copy{plain.group, DisplacedName(plain.topic, live->id), plain.partition};
+    if (context.applied.FindOffset(copy) != nullptr) out.push_back(std::move(copy));
+  }
+  if ((stored != nullptr && !(owner && owner->hidden)) || context.applied.pending().Has(plain))
+    out.push_back(plain);
+  return out;
+}
+
+// A transaction's batch cannot remove the copies that it supersedes.
+std::vector<OffsetKey> FindUselessCopies(const GroupContext& context, const std::string& group) {
+  std::vector<OffsetKey> out;
+  const GroupMap::Offsets& offsets = context.applied.OffsetsOf(group);
+  for (const auto& [key_name, partitions] : offsets) {
+    const std::string_view name = TopicNameOfKey(key_name);
+    if (name == key_name) continue;
+    for (const auto& [partition, offset] : partitions) {
+      if (context.applied.pending().Has({group, std::string(name), partition})) continue;
+      if (IsSuperseded(offsets, key_name, partition, offset) ||
+          IsOfPurgedTopic(*context.image, offset))
+        out.push_back({group, key_name, partition});
+    }
   }
   return out;
 }
@@ -133,12 +181,12 @@ void OffsetManager::Commit(GroupQueue& queue, ClassicGroup* classic, Commits com
       queue.Answer({ticket, error});
       continue;
     }
-    if (auto copies = DisplaceNamesakes(context_, call); !copies.empty())
-      queue.Propose({}, std::move(copies));
+    auto superseded = DisplaceNamesakes(context_, queue, call);
     const std::size_t bytes = RecordBytes(call);
     if (call.transaction != transaction || batch_bytes + bytes > kSharedBatchBytesMax) propose();
     batch_bytes += bytes;
     transaction = call.transaction;
+    if (!transaction) std::ranges::move(superseded, std::back_inserter(records));
     ++counters_.commits;
     for (auto& item : call.offsets) {
       if (AsksForRemoval(call, item)) {
@@ -185,14 +233,9 @@ void OffsetManager::DeleteOffsets(GroupQueue& queue, const ClassicGroup* classic
     // Consumers whose subscriptions cannot be read may use any topic.
     const bool in_use = !subscribed || std::ranges::binary_search(*subscribed, topic);
     out.each.push_back(in_use ? KafkaError::kGroupSubscribedToTopic : KafkaError::kNone);
-    const OffsetKey key{queue.name(), topic, partition};
-    const bool exists = applied_.FindOffset(key) || applied_.pending().Has(key);
     if (in_use) continue;
-    if (exists) records.push_back({EncodeKey(key), std::nullopt});
-    const metadata::TopicPtr live = context_.image->FindTopic(topic);
-    if (!live) continue;
-    const OffsetKey copy{queue.name(), DisplacedName(topic, live->id), partition};
-    if (applied_.FindOffset(copy) != nullptr) records.push_back({EncodeKey(copy), std::nullopt});
+    for (const OffsetKey& key : KeysOfLiveTopic(context_, {queue.name(), topic, partition}))
+      records.push_back({EncodeKey(key), std::nullopt});
   }
   if (records.empty()) return queue.Answer({ticket, std::move(out)});
   flight.answers.push_back({ticket, std::move(out)});
@@ -283,6 +326,8 @@ OffsetManager::Removal OffsetManager::Find(const std::string& name, const std::s
 OffsetManager::Removal OffsetManager::FindExpired(const std::string& name, GroupTime now) const {
   Removal out{.restamped = StartRetentionOfCopies(context_, name, now)};
   if (!out.restamped.empty() || AwaitsMirrorEnd(context_, name)) return out;
+  out.keys = FindUselessCopies(context_, name);
+  if (!out.keys.empty()) return out;  // alone, so that none outlasts its plain key
   const StoredGroup* stored = applied_.FindGroup(name);
   const auto* consumers = applied_.FindReconciling(name);
   const bool has_members =

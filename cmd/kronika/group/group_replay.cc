@@ -96,7 +96,9 @@ int RunGroupReplay(const Arguments& arguments, client::Cluster& cluster, Format 
   if (client::KafkaErrorOf(ended.error()) == kafka::KafkaError::kMessageTooLarge)
     PrintMessage(
         "a record is too large: use --compression, or raise the topic's max.message.bytes");
-  PrintMessage("the replay is incomplete; repeating the command without --again continues it");
+  PrintMessage(
+      "the replay is incomplete; once the error below is resolved, the command without --again "
+      "continues it");
   return OperationError(ended.error());
 }
 

@@ -155,6 +155,7 @@ class Undelete(ClusterTest):
         import kafka
         topic = self.taken_name()
         ports = [self.cluster.port(i) for i in range(self.BROKERS)]
+        self.kronika("group", "delete-offsets", topic, "--topic", topic)
         stepped.Producer(ports, topic).offset(topic, topic, 0).end(commit=True).await_markers()
         self.assertEqual(0, self.offset(topic, topic))
         self.kronika("topic", "delete", topic)

@@ -6,6 +6,8 @@ namespace {
 
 constexpr char kBeforeTopicId = '@';
 
+}  // namespace
+
 const StoredOffset* FindUnderKey(const GroupMap::Offsets& offsets, std::string_view key_name,
                                  std::int32_t partition) {
   const auto partitions = offsets.find(key_name);
@@ -13,8 +15,6 @@ const StoredOffset* FindUnderKey(const GroupMap::Offsets& offsets, std::string_v
   const auto found = partitions->second.find(partition);
   return found == partitions->second.end() ? nullptr : &found->second;
 }
-
-}  // namespace
 
 std::string DisplacedName(std::string_view name, const Uuid& topic) {
   return std::string(name) + kBeforeTopicId + topic.ToString();

@@ -16,6 +16,9 @@ namespace kronika::broker {
 std::string DisplacedName(std::string_view name, const Uuid& topic);
 // The topic's name, of a plain or a displaced key.
 std::string_view TopicNameOfKey(std::string_view key_name);
+// Null: there is none.
+const StoredOffset* FindUnderKey(const GroupMap::Offsets& offsets, std::string_view key_name,
+                                 std::int32_t partition);
 // The group's offset in that topic, under either key. Null: it has none.
 const StoredOffset* FindOffsetOfTopic(const GroupMap::Offsets& offsets, std::string_view name,
                                       const Uuid& topic, std::int32_t partition);

@@ -2,6 +2,8 @@
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
+#include "broker/coordinator/group/state/displaced_offsets.h"
+#include "metadata/image/records.h"
 #include "tests/unit/broker/coordinator/group/group_rig.h"
 
 namespace kronika::broker::offset_sweeps_test {
@@ -77,6 +79,44 @@ TEST_F(OffsetSweeps, OffsetsOfSubscribedTopicsStay) {
   Finish();
   for (int i = 0; i < 20; ++i)
     EXPECT_EQ(map.FindOffset({"g", fmt::format("topic-{}", i), 0}) != nullptr, i % 2 == 0) << i;
+}
+
+// The topic "t" has the id 1, and "u" stands for a deleted topic that had its name.
+class DisplacedOffsets : public OffsetSweeps {
+ protected:
+  DisplacedOffsets() {
+    image.format_version = metadata::kFormatVersion;
+    SetTopic("u", 4);
+  }
+  static OffsetKey CopyOf(std::uint8_t topic, std::int32_t partition) {
+    return {"g", DisplacedName("t", Uuid{{topic}}), partition};
+  }
+};
+
+TEST_F(DisplacedOffsets, ACommitCopiesOnlyThoseOfStoredTopicsAndRemovesItsOwnCopy) {
+  Store({"g", "t", 0}, 2);
+  Store({"g", "t", 1}, 3);
+  Store(CopyOf(1, 2));
+  EXPECT_EQ(Commit("", -1, {0, 1, 2}), KafkaError::kNone);
+  EXPECT_TRUE(map.FindOffset(CopyOf(2, 0)));
+  EXPECT_EQ(map.CountOffsets("g"), 4U) << map.Describe();
+}
+
+TEST_F(DisplacedOffsets, ASubscriptionKeepsOnlyCopiesThatCanStillCount) {
+  Member member{Joining("a")};
+  Store({"g", "t", 0});
+  Store(CopyOf(1, 0));
+  Store(CopyOf(1, 1));
+  Store(CopyOf(2, 0), 2);
+  Store(CopyOf(3, 0), 3);
+  Settle({&member});
+  for (int check = 0; check < 2; ++check) {
+    Pass(1'000);
+    PassSteps();
+  }
+  EXPECT_TRUE(map.FindOffset(CopyOf(1, 1)));
+  EXPECT_TRUE(map.FindOffset(CopyOf(2, 0)));
+  EXPECT_EQ(map.CountOffsets("g"), 3U) << map.Describe();
 }
 
 }  // namespace
