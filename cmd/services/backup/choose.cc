@@ -2,9 +2,11 @@
 #include "cmd/services/backup/choose.h"
 
 #include <algorithm>
+#include <set>
 
 #include "cmd/services/backup/migration/carried_configs.h"
 #include "metadata/configs/share_settings.h"
+#include "proto/kafka/constants.h"
 
 namespace kronika::backup {
 namespace {
@@ -29,6 +31,18 @@ void RenameDeadLetterTopics(Settings& settings, const std::map<std::string, std:
   }
 }
 
+// The cluster's own check of a name cannot know the others that the restore will create.
+Status TakeName(const std::string& name, std::set<std::string>& taken) {
+  if (kafka::IsInternalTopic(name))
+    return Fail(ErrorCode::kInvalidArgument, "an internal topic has this name", "topic " + name);
+  std::string normal = name;
+  std::ranges::replace(normal, '.', '_');
+  if (taken.insert(std::move(normal)).second) return {};
+  return Fail(ErrorCode::kInvalidArgument,
+              "two topics would get this name, or names that differ only in '.' and '_'",
+              "topic " + name);
+}
+
 }  // namespace
 
 Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& watcher) {
@@ -38,12 +52,12 @@ Result<Contents> Choose(Contents all, const RestoreChoices& choices, Watcher& wa
   }
   Contents out{.settings = std::move(all.settings), .is_incomplete = all.is_incomplete};
   Differences differences;
+  std::set<std::string> taken;
   for (const auto& [stored, name] : names) {
     const auto found = std::ranges::find(all.topics, stored, &StoredTopic::name);
     if (found == all.topics.end())
       return Fail(ErrorCode::kNotFound, "the source has no such topic", "topic " + stored);
-    if (std::ranges::count(out.topics, name, &StoredTopic::name) > 0)
-      return Fail(ErrorCode::kInvalidArgument, "two topics would get this name", "topic " + name);
+    KRONIKA_TRY(TakeName(name, taken));
     StoredTopic& topic = out.topics.emplace_back(*found);
     topic.name = name;
     for (const auto& [overridden, value] : choices.configs) {

@@ -303,6 +303,7 @@ Status CheckDifferences(Cluster& cluster, const Contents& contents,
   }
   Differences differences;
   CheckCopy(contents, target, differences);
+  for (const StoredTopic& topic : contents.topics) CheckInSyncReplicas(topic, target, differences);
   for (const TopicRestore& topic : topics) topic.CheckBatchSize(target, differences);
   return WarnOrRefuse(differences, watcher);
 }

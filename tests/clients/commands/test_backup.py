@@ -165,6 +165,17 @@ class TwoClusters(ClusterTest):
         self.target.command("import", kafka, "--config=cleanup.policy=delete")
         self.assertEqual({"cleanup.policy": "delete", "retention.ms": "-1"}, backups.own_configs(self.target, topic))
 
+    def test_a_dry_run_refuses_topics_that_the_run_could_not_create_or_fill(self):
+        (topic, folder), (other, _) = self.create("safe", "-p", "1", "-c", "min.insync.replicas=2"), self.create("other", "-p", "1")
+        self.cluster.command("topic", "produce", topic, stdin="a\n")
+        self.cluster.command("backup", folder, "--topic", topic, "--topic", other)
+        for words, why in ((("-r", "1"), "add --config min.insync.replicas=1"),
+                           ((f"--topic={topic}=a.b", f"--topic={other}=a_b"), "differ only in"),
+                           ((f"--topic={topic}=__transaction_state",), "an internal topic")):
+            self.assertIn(why, self.refused(self.target, "restore", folder, *words, "--dry-run"))
+        self.target.command("restore", folder, "-r", "1", "--config", "min.insync.replicas=1")
+        self.assertEqual(1, offset_of(self.target, topic, 0, LATEST))
+
     def test_a_dry_run_refuses_a_group_that_has_members(self):
         topic, folder = self.create("busy", "-p", "1")
         backups.commit(self.cluster, topic, topic, {0: 0})

@@ -134,6 +134,24 @@ void CheckCopy(const Contents& contents, const TargetFacts& target, Differences&
   CheckCopiedAcls(contents.settings, target, out);
 }
 
+void CheckInSyncReplicas(const StoredTopic& topic, const TargetFacts& target, Differences& out) {
+  constexpr std::string_view kName = "min.insync.replicas";
+  const auto own = topic.configs.find(kName);
+  const std::string_view needed =
+      own == topic.configs.end() ? DefaultInTarget(kName, target) : std::string_view(own->second);
+  const bool is_empty =
+      std::ranges::all_of(topic.partitions, [](const StoredLog& log) { return log.end == 0; });
+  if (is_empty || topic.replication_factor < 1 ||
+      ParseWhole<int>(needed).value_or(1) <= topic.replication_factor)
+    return;
+  out[{Severity::kError, "replicas", "topic",
+       fmt::format("nothing can be written to {0} with {1}={2}; add --config {1}={3}, or raise "
+                   "--replication-factor",
+                   Plural(topic.replication_factor, "replica"), kName, needed,
+                   topic.replication_factor / 2 + 1)}]
+      .insert(topic.name);
+}
+
 void CheckLargestBatch(const StoredTopic& topic, std::size_t batch_bytes, const TargetFacts& target,
                        Differences& out) {
   std::string limit = topic.InForce("max.message.bytes");

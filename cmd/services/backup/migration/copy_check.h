@@ -24,6 +24,9 @@ struct TargetFacts {
 // The topics have passed AdaptConfigs().
 void CheckCopy(const Contents& contents, const TargetFacts& target, Differences& out);
 
+// Refuses a topic whose records cannot be loaded, because it has too few replicas.
+void CheckInSyncReplicas(const StoredTopic& topic, const TargetFacts& target, Differences& out);
+
 // Warns if the topic will reject new batches as large as one that it holds.
 void CheckLargestBatch(const StoredTopic& topic, std::size_t batch_bytes, const TargetFacts& target,
                        Differences& out);
