@@ -55,6 +55,7 @@ class SecondSite(MirrorTest):
 
     def test_erased_records_do_not_return_at_a_promotion(self):
         topics = erased, compacted, kept = [self.source_topic(word, records=10) for word in ("erased", "compacted", "kept")]
+        backups.commit(self.source, f"{self.name}-readers", erased, {0: 1})
         self.create_link()
         self.link.await_copy(self.source, *topics)
         for topic in topics:
@@ -62,7 +63,7 @@ class SecondSite(MirrorTest):
         self.source.command("topic", "alter", compacted, "-c", "cleanup.policy=compact")
         self.assertIn(f"{erased}-0 (offsets 0 to 5)", str(self.link("verify", exit_codes=(NEEDS_ATTENTION,))["problems"]))
         self.link("promote", "--quiet-ms=100", "--topic", kept, "--keep-deleted")
-        self.link("promote", "--quiet-ms=100")
+        self.assertIn("resumes 4 records before the end", str(self.link("promote", "--quiet-ms=100")["notes"]))
         self.assertEqual([6, 6, 0], [backups.offset_of(self.cluster, topic, 0, backups.EARLIEST) for topic in topics])
 
     def test_a_local_group_of_the_same_name_is_left_alone(self):

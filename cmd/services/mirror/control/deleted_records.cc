@@ -136,4 +136,17 @@ Status DeleteCopies(Session& session, const std::vector<DeletedRecords>& deleted
   return {};
 }
 
+void SkipDeleted(const std::vector<DeletedRecords>& deleted, GroupOffsets& groups) {
+  std::map<client::TopicPartition, std::int64_t> starts;
+  for (const DeletedRecords& each : deleted) {
+    if (!each.is_protected) starts[each.where] = each.to;
+  }
+  for (auto& [group, offsets] : groups) {
+    for (auto& [where, committed] : offsets) {
+      if (const auto start = starts.find(where); start != starts.end())
+        committed.offset = std::max(committed.offset, start->second);
+    }
+  }
+}
+
 }  // namespace kronika::mirror::control

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cmd/client/consumer_groups.h"
+#include "cmd/services/mirror/control/offsets.h"
 #include "cmd/services/mirror/control/source_reads.h"
 
 namespace kronika::mirror::control {
@@ -24,5 +25,7 @@ Result<std::vector<DeletedRecords>> FindDeletedRecords(
 
 // Moves the log starts here, except those of protected topics.
 Status DeleteCopies(Session& session, const std::vector<DeletedRecords>& deleted);
+// Raises offsets to the log starts that DeleteCopies() leaves.
+void SkipDeleted(const std::vector<DeletedRecords>& deleted, GroupOffsets& groups);
 
 }  // namespace kronika::mirror::control

@@ -54,7 +54,8 @@ constexpr auto kKindRows = std::to_array<KindRow>({
     {"offsets_behind", Effect::kPending, "the latest offsets of {} are not copied"},
     {"setting_pending", Effect::kPending, "these settings differ from the source's: {}"},
     {"open_transaction", Effect::kRestarts,
-     "these transactional ids have an open transaction, which the promotion aborts; most clients "
+     "these transactional ids have an open transaction, which a full promotion aborts; most "
+     "clients "
      "then fail with a fatal error, so pause them between two transactions, or restart them: {}"},
     {"transactional_id_collides", Effect::kRestarts,
      "a promotion does not copy these transactional ids, since their producer ids are in use here "

@@ -332,8 +332,7 @@ class Preparation {
     if (request_.is_switch()) KRONIKA_TRY(CheckNoTransactionIsOpen(open, copy_));
     KRONIKA_ASSIGN(auto offsets, ReadGroupOffsets(session_));
     if (!offsets.denied.empty())
-      return Refuse(
-          "some groups would lose their offsets; allow the link to DESCRIBE them at the source");
+      return Refuse("groups would lose their offsets; let the link DESCRIBE them at the source");
     KRONIKA_TRY(CheckEndsUnchanged());
     KRONIKA_TRY(SettleDifferences(rounds, offsets, out));
     GroupOffsets& groups = offsets.groups;
@@ -356,6 +355,7 @@ class Preparation {
     // This fences their producers, so it comes as late as it can.
     KRONIKA_TRY(AdoptTransactionalIds(session_, producers_, open, request_.dry_run, out));
     if (deletes || !open.empty()) KRONIKA_TRY(CheckStillWanted(guard));
+    if (request_.follows_deletions) SkipDeleted(deleted_, groups);
     NoteRepeats(session_, ends_, groups);
     return {};
   }
