@@ -114,12 +114,14 @@ int Recover(const Arguments& arguments) {
   if (!plan) return OperationError(plan.error());
   if (const Status all = CheckAllAreAsked(*plan); !all) return OperationError(all.error());
   PrintPlan(*format, *plan, ports.unreached());
-  if (arguments.Has("--dry-run") || !plan->needed) return kExitOk;
+  const bool dry_run = arguments.Has("--dry-run");
   const std::vector<std::string>& abandoned = arguments.List("--abandon-dir");
+  if (!plan->needed || (dry_run && abandoned.empty())) return kExitOk;
   if (const Status back = CheckDirsAreBackOrAbandoned(*plan, abandoned); !back) {
     std::fflush(stdout);
     return OperationError(back.error());
   }
+  if (dry_run) return kExitOk;
   InputLines input(std::cin, [](std::string_view) {});
   if (Confirms(*plan, input)) return CarryOut(ports, *plan, abandoned, *format, input);
   Tell("not confirmed; nothing was changed");

@@ -74,6 +74,7 @@ class Salvage(unittest.TestCase):
         self.assertEqual(1, refused.returncode)
         self.assertIn(f"--abandon-dir 1:{self.disk}", refused.stderr)
         self.assertEqual(1, self.cluster.status(0)["generation"])
+        self.assertEqual(1, self.recover("--dry-run", "--abandon-dir", f"1:{self.disk}2", check=False).returncode)
         self.recover("--abandon-dir", f"1:{self.disk}/")
         self.await_ready()
         self.write(self.lost, values("new", 150))
