@@ -138,10 +138,13 @@ Result<PurgeChoice> ChooseToPurge(const Arguments& arguments, Cluster& cluster,
   return PurgeChoice{.hidden = by_id ? HiddenTopics{chosen} : hidden};
 }
 
-// Gives what is kept of the topic.
-Result<std::optional<client::HiddenTopic>> DeleteByName(const Arguments& arguments,
-                                                        Cluster& cluster, const std::string& name,
-                                                        const client::DeletionTerms& terms) {
+struct TopicDeletion {
+  std::optional<client::HiddenTopic> kept = {};  // of the live topic
+  HiddenTopics purged = {};                      // if any, the live topic is untouched
+};
+
+Result<TopicDeletion> DeleteByName(const Arguments& arguments, Cluster& cluster,
+                                   const std::string& name, const client::DeletionTerms& terms) {
   const bool dry_run = arguments.Has("--dry-run");
   const bool now = arguments.Has("--now");
   if (dry_run) KRONIKA_TRY(CheckDeletionIsEnabled(cluster, name));
@@ -152,7 +155,7 @@ Result<std::optional<client::HiddenTopic>> DeleteByName(const Arguments& argumen
   for (const client::HiddenTopic& each : choice.hidden) {
     if (!dry_run) KRONIKA_TRY(client::DiscardTopic(cluster, each));
   }
-  if (!choice.hidden.empty()) return std::nullopt;
+  if (!choice.hidden.empty()) return TopicDeletion{.purged = std::move(choice.hidden)};
   if (dry_run) KRONIKA_TRY(CheckLiveTopicCanGo(cluster, name));
   if (const std::string why = terms.WhyUnexpectedlyFinal(name); !now && !why.empty()) {
     return Fail(ErrorCode::kInvalidArgument,
@@ -161,12 +164,13 @@ Result<std::optional<client::HiddenTopic>> DeleteByName(const Arguments& argumen
                             why),
                 "topic " + name);
   }
-  if (dry_run) return std::nullopt;
+  if (dry_run) return TopicDeletion();
   if (!ConfirmDeletion(name, arguments.Has("--force")))
     return Fail(ErrorCode::kInvalidArgument, "not confirmed; the topic was not deleted",
                 "topic " + name);
-  return choice.live ? client::RemoveTopic(cluster, *choice.live, now)
-                     : client::RemoveTopic(cluster, name, now);
+  KRONIKA_ASSIGN(auto kept, choice.live ? client::RemoveTopic(cluster, *choice.live, now)
+                                        : client::RemoveTopic(cluster, name, now));
+  return TopicDeletion{.kept = std::move(kept)};
 }
 
 // Who deletes for good may believe that no record of the name is left.
@@ -183,15 +187,20 @@ void NoteKeptNamesakes(Cluster& cluster, const std::vector<std::string>& deleted
 }
 
 void PrintTopicDeletion(const Arguments& arguments, const std::string& name,
-                        const std::string& kept_until, const client::DeletionTerms& terms) {
+                        const TopicDeletion& deletion, const client::DeletionTerms& terms) {
   const bool dry_run = arguments.Has("--dry-run");
+  for (const client::HiddenTopic& each : deletion.purged) {
+    PrintLine(fmt::format("deleted topic {} with id {} {} purged", name, each.id.ToString(),
+                          dry_run ? "would be" : "is"));
+  }
+  if (!deletion.purged.empty()) return;
   PrintLine("topic " + name + (dry_run ? " would be deleted" : " is deleted"));
   std::fflush(stdout);
-  if (!kept_until.empty()) {
+  if (deletion.kept) {
     PrintMessage(
         fmt::format("note: `kronika topic undelete {}` can restore it until {}, unless it "
                     "has to go for a full disk or a blocked transaction",
-                    name, kept_until));
+                    name, TimeText(deletion.kept->until_ms)));
   } else if (const std::string why = terms.WhyFinal(name);
              !why.empty() && !arguments.Has("--now")) {
     PrintMessage("note: the deletion is permanent, because " + why);
@@ -285,17 +294,16 @@ int RunTopicDelete(const Arguments& arguments) {
   Table table({{"NAME", "name"}, {"RESULT", "result"}, {"KEPT-UNTIL", "kept_until"}});
   int code = kExitOk;
   for (const auto& topic : *topics) {
-    const auto kept =
+    const auto done =
         terms ? DeleteByName(arguments, cluster, topic, *terms) : std::unexpected(terms.error());
-    if (!kept) {
-      table.Add({topic, kept.error().text, ""});
-      code = OperationError(kept.error());
+    if (!done) {
+      table.Add({topic, done.error().text, ""});
+      code = OperationError(done.error());
       continue;
     }
-    const std::optional<client::HiddenTopic>& hidden = *kept;
-    const std::string until = hidden ? TimeText(hidden->until_ms) : "";
+    const std::string until = done->kept ? TimeText(done->kept->until_ms) : "";
     table.Add({topic, dry_run ? "would be deleted" : "deleted", until});
-    if (ForPeople(setup->format)) PrintTopicDeletion(arguments, topic, until, *terms);
+    if (ForPeople(setup->format)) PrintTopicDeletion(arguments, topic, *done, *terms);
   }
   if (arguments.Has("--id") && !dry_run && code == kExitOk) NoteKeptNamesakes(cluster, *topics);
   if (!ForPeople(setup->format)) Print(setup->format, table);

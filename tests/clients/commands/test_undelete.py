@@ -155,7 +155,7 @@ class Undelete(ClusterTest):
         import kafka
         topic = self.taken_name()
         ports = [self.cluster.port(i) for i in range(self.BROKERS)]
-        self.kronika("group", "delete-offsets", topic, "--topic", topic)
+        stepped.ask(ports, "OffsetDelete", 0, group_id=topic, topics=[{"name": topic, "partitions": [{"partition_index": 0}]}])
         stepped.Producer(ports, topic).offset(topic, topic, 0).end(commit=True).await_markers()
         self.assertEqual(0, self.offset(topic, topic))
         self.kronika("topic", "delete", topic)
@@ -200,7 +200,8 @@ class Undelete(ClusterTest):
         self.kronika("topic", "delete", topic)
         self.assertIn("2 deleted topics have this name", self.refused("topic", "delete", topic, "--now"))
         self.kronika("topic", "create", topic)
-        self.kronika("topic", "delete", topic, "--now", "--deleted")
+        purged = [f"deleted topic {topic} with id {each['id']} is purged" for each in self.kept(topic)]
+        self.assertEqual(purged, self.command("topic", "delete", topic, "--now", "--deleted").stdout.splitlines())
         self.assertEqual([], self.kept(topic))
         self.assertIn("no deleted topic of that name", self.refused("topic", "delete", topic, "--now", "--deleted"))
         self.assertTrue(self.kronika("topic", "list", topic))
