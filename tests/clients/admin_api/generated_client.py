@@ -1,6 +1,7 @@
 """Calls the admin port with a client that openapi-python-client generates from the broker's OpenAPI document.
 
-    generated_client.py URL FOLDER CALLS
+    generated_client.py URL FOLDER          generates the client
+    generated_client.py URL FOLDER CALLS    calls it
 
 Runs with the packages of requirements.txt. CALLS is a JSON list of [operationId, {argument: value}]. Fails if the document is
 invalid, the generator warns, or a response does not match its schema; an undeclared member counts as a mismatch. Prints one
@@ -28,7 +29,6 @@ def generate(document, folder):
     subprocess.run([programs / "openapi-python-client", "generate", "--path", folder / "openapi.json", "--meta", "none",
                     "--output-path", folder / PACKAGE, "--fail-on-warning"],
                    check=True, stdout=sys.stderr, env={**os.environ, "PATH": str(programs)})
-    sys.path.insert(0, str(folder))
 
 
 def closed(schema):
@@ -51,10 +51,13 @@ def validate(document, operation, response):
     return body
 
 
-def main(url, folder, calls):
+def main(url, folder, calls=None):
     document = httpx.get(f"{url}/v1/openapi.json", trust_env=False).json()
-    OpenAPIV30SpecValidator(document).validate()
-    generate(document, Path(folder))
+    if calls is None:
+        OpenAPIV30SpecValidator(document).validate()
+        generate(document, Path(folder))
+        return
+    sys.path.insert(0, folder)
     client = importlib.import_module(PACKAGE).Client(url, timeout=httpx.Timeout(90), httpx_args={"trust_env": False})
     operations = {each["operationId"]: each for methods in document["paths"].values() for each in methods.values()}
     for name, arguments in json.loads(calls):

@@ -91,14 +91,15 @@ class GeneratedClient(SampleCluster):
         self.add_content()
         self.add_mirror()
         port = self.cluster.admin_port(0)
+        client = [PYTHON, Path(__file__).with_name("generated_client.py"), f"http://127.0.0.1:{port}", self.folder]
+        run(client, 300)  # before the check, which the brokers forget after 30 s
         for path in ("/readyz/replicas", "/v1/storage/losses", "/v1/brokers/1/can-stop"):
             wait_for(lambda path=path: send(port, "GET", path).status == 200, SECONDS, f"{path} succeeds")
         wait_for(lambda: self.report("/v1/health")["is_healthy"], SECONDS, "the cluster is healthy")
         calls = self.calls(self.finished_check())
         read_only = {methods["get"]["operationId"] for methods in self.report("/v1/openapi.json")["paths"].values() if "get" in methods}
         self.assertEqual(set(), read_only - {call[0] for call in calls}, "these routes need a row in calls()")
-        done = run([PYTHON, Path(__file__).with_name("generated_client.py"), f"http://127.0.0.1:{port}", self.folder,
-                    json.dumps([call[:2] for call in calls])], 300)
+        done = run([*client, json.dumps([call[:2] for call in calls])], 300)
         for (name, arguments, status, parsed, holds), line in zip(calls, done.stdout.splitlines(), strict=True):
             with self.subTest(name, **arguments):
                 response = json.loads(line)

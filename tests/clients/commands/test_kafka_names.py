@@ -339,7 +339,7 @@ kronika.shards=0
             told = run([BINARY, "format", "--config", file, "--from", founding]).stderr
             self.assertIn("process.roles: ", told, "what is not taken is named")
             with Process([BINARY, "start", "--config", file], Path(folder, "log")) as broker:
-                wait_for(lambda: "the controller" in broker.output(), 20, "it serves")
+                wait_for(lambda: "listening for clients" in broker.output(), 20, "it serves")
                 at = f"127.0.0.1:{port}"
                 clients.kcat(at, "-P", "-t", "made", stdin="hello\n")
                 self.assertEqual("hello\n", clients.kcat(at, "-C", "-t", "made", "-e", "-q"))
