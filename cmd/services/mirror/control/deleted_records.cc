@@ -1,6 +1,11 @@
 // See deleted_records.h.
 #include "cmd/services/mirror/control/deleted_records.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
 #include "base/text/parse_number.h"
 #include "broker/mirror/streams_topics.h"
 #include "cmd/client/admin/admin.h"
