@@ -14,8 +14,8 @@ Result<std::vector<std::string>> ReadTenants(client::Cluster& cluster, bool with
                                              Settings& out, Watcher& watcher);
 
 // These two set what the cluster lacks. What it will never take is left out with a warning, and
-// so are the filter and the lifetime of a group that it knows. The first returns whether a group may
-// lose records: it lacks a config, or gets a lifetime that its restored backlog may have outlived.
+// so are the filter and the lifetime of a group that it knows. The first returns whether a group
+// may lose records: it lacks a config, or gets a lifetime that its backlog may have outlived.
 Result<bool> RestoreGroupConfigs(client::Cluster& cluster, const Contents& contents, bool dry_run,
                                  Watcher& watcher);
 Status RestoreQuotas(client::Cluster& cluster, const client::Quotas& quotas, Watcher& watcher);

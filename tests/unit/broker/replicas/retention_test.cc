@@ -182,7 +182,8 @@ TEST_F(CompactorTest, AFailingLogIsNamedUntilAPassSucceedsOrItIsCompactedNoMore)
   EXPECT_EQ(compactor_.SummarizeFailures().count, 1U);
   disk_.ClearFaults();
   RemovedWithinAMinute();  // the pause after a failure
-  EXPECT_EQ(RemovedWithinAMinute(), 3U);
+  RemovedWithinAMinute();
+  EXPECT_EQ(compactor_.counters().passes, 1U);
   EXPECT_EQ(compactor_.SummarizeFailures().count, 0U);
 }
 
