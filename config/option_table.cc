@@ -247,9 +247,11 @@ constexpr OptionDefinition kTable[] = {
      "at the next start. With auto, a new data directory chooses by cores, memory and free disk "
      "space, and an existing one keeps its number.",
      &SetShards},
-    {"allow_insecure", "list", "false", "true, false, or names of listeners, peer, admin, registry",
-     "Listeners that may accept connections from other machines without encryption or "
-     "authentication.",
+    {"allow_insecure", "list", "false",
+     "true, false, or names of listeners, peer, admin, registry, listeners",
+     "Ports that may accept connections from other machines without encryption or authentication. "
+     "The word listeners allows all ports, but admin and registry then admit without a login only "
+     "those whom a Kafka listener does.",
      &SetAllowInsecure},
     {"listener_protocols", "list", "", "NAME:PROTOCOL",
      "Security protocol of each listener: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. A listener "
@@ -292,13 +294,15 @@ constexpr OptionDefinition kTable[] = {
      "CA certificates used to verify other brokers. These CAs must issue broker certificates only.",
      &SetKeyFile<&Options::peer_tls_authority>},
     {"admin_tls", "boolean", "false", "true, false",
-     "Whether admin_listener and schema_registry_listener serve HTTPS, using tls_certificate.",
+     "Whether admin_listener and schema_registry_listener serve only HTTPS, using tls_certificate. "
+     "Otherwise they serve HTTP, and also HTTPS if a listener uses TLS.",
      [](Options& o, std::string_view text) {
        return SetChoice(o.admin_tls, text, {{"true", true}, {"false", false}});
      }},
     {"admin_login", "choice", "auto", "auto, required",
      "When admin_listener and schema_registry_listener require authentication: while ACLs are "
-     "enforced (auto), or always (required).",
+     "enforced and from callers whom the Kafka listeners require it of (auto), or always "
+     "(required).",
      [](Options& o, std::string_view text) {
        return SetChoice(o.admin_login, text,
                         {{"auto", AdminLogin::kAuto}, {"required", AdminLogin::kRequired}});

@@ -127,7 +127,8 @@ struct Options {
   std::optional<std::uint32_t> workers;  // none: by the number of cores
   std::optional<std::uint32_t> shards;   // none: as the data directory has them, or chooses them
   bool allow_insecure = false;           // on every port
-  std::vector<std::string> allow_insecure_on;  // names of listeners, "peer", "admin", "registry"
+  // Names of listeners, "peer", "admin", "registry" and "listeners".
+  std::vector<std::string> allow_insecure_on;
   std::map<std::string, SecurityProtocol, std::less<>> listener_protocols;  // see ProtocolOf()
   std::string tls_certificate;  // paths; of the client listeners and the admin port
   std::string tls_key;
@@ -164,6 +165,8 @@ struct Options {
   SecurityProtocol ProtocolOf(std::string_view listener) const;
   // The listener's own entry, else for the protocol SSL the entry "".
   ClientAuth ClientAuthOf(std::string_view listener) const;
+  // Whether the listener demands SASL or a client certificate.
+  bool DemandsLogin(std::string_view listener) const;
   // Whether any port has TLS or a login, or there are super users.
   bool HasSecurity() const;
   // How other brokers reach this one: its own entry in cluster_peers, else peer_listener.

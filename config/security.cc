@@ -38,7 +38,7 @@ void CheckNames(const Options& options, Problems& problems) {
     if (name != Name(protocol)) problems.Add(NeedListener(options, "listener_protocols", name));
   }
   for (const auto& name : options.allow_insecure_on) {
-    if (name != "peer" && name != "admin" && name != "registry")
+    if (name != "peer" && name != "admin" && name != "registry" && name != "listeners")
       problems.Add(NeedListener(options, "allow_insecure", name));
   }
   for (const auto& listener : options.listeners) {
@@ -123,7 +123,8 @@ struct Port {
 
 Status CheckExposure(const Options& options, const Port& port) {
   if (port.address.loopback() || (port.encrypted && port.login)) return {};
-  if (options.allow_insecure || Has(options.allow_insecure_on, port.name)) return {};
+  const auto& exempt = options.allow_insecure_on;
+  if (options.allow_insecure || Has(exempt, port.name) || Has(exempt, "listeners")) return {};
   std::string_view missing = port.encrypted ? "authentication" : "encryption";
   if (!port.encrypted && !port.login) missing = "encryption or authentication";
   return RefuseKey(
@@ -135,14 +136,12 @@ Status CheckExposure(const Options& options, const Port& port) {
 
 void CheckExposure(const Options& options, Problems& problems) {
   for (const auto& listener : options.listeners) {
-    const SecurityProtocol protocol = options.ProtocolOf(listener.name);
-    const bool certified = options.ClientAuthOf(listener.name) == ClientAuth::kRequired;
     problems.Add(CheckExposure(
         options, {.key = "listeners",
                   .name = listener.name,
                   .address = listener.address,
-                  .encrypted = UsesTls(protocol),
-                  .login = UsesSasl(protocol) || certified,
+                  .encrypted = UsesTls(options.ProtocolOf(listener.name)),
+                  .login = options.DemandsLogin(listener.name),
                   .advice = "use SASL_SSL, or SSL with 'tls_client_auth: required'"}));
   }
   const bool peers = options.peer_tls == PeerTls::kRequire;
@@ -188,6 +187,10 @@ ClientAuth Options::ClientAuthOf(std::string_view listener) const {
   if (given == tls_client_auth.end() && ProtocolOf(listener) == SecurityProtocol::kSsl)
     given = tls_client_auth.find("");
   return given == tls_client_auth.end() ? ClientAuth::kNone : given->second;
+}
+
+bool Options::DemandsLogin(std::string_view listener) const {
+  return UsesSasl(ProtocolOf(listener)) || ClientAuthOf(listener) == ClientAuth::kRequired;
 }
 
 bool Options::HasSecurity() const {

@@ -86,9 +86,10 @@ Status SetAllowInsecure(Options& options, std::string_view text) {
   options.allow_insecure_on.clear();
   if (boolean) return {};
   for (const std::string_view part : PartsOf(text)) {
-    if (part != "peer" && part != "admin" && part != "registry" && !CheckListenerName(part))
-      return RefuseSecurityValue(
-          fmt::format("'{}' is not true, false, a listener name, peer, admin or registry", part));
+    if (part != "peer" && part != "admin" && part != "registry" && part != "listeners" &&
+        !CheckListenerName(part))
+      return RefuseSecurityValue(fmt::format(
+          "'{}' is not true, false, a listener name, peer, admin, registry or listeners", part));
     options.allow_insecure_on.emplace_back(part);
   }
   return {};

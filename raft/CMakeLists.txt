@@ -26,7 +26,7 @@ set_target_properties(kronika_grpc_streams PROPERTIES DISABLE_PRECOMPILE_HEADERS
 kronika_wraps_uninstrumented(kronika_grpc_streams)
 
 kronika_sources(kronika_raft
-  peers/peer_transport.cc peers/callers.cc peers/listener.cc peers/socket.cc peers/socket_peer_stream.cc peers/transport_tls.cc
+  peers/peer_transport.cc peers/callers.cc peers/listener.cc peers/socket.cc peers/socket_owner.cc peers/socket_peer_stream.cc peers/transport_tls.cc
   peers/peer_tls.cc peers/peer_name.cc peers/next_step.cc peers/tls_relay.cc peers/grpc_connections.cc
   peers/further_links.cc peers/link_hello.cc peers/link_streams.cc peers/transport_grpc.cc)
 # Not its flags: with them no precompiled header would be taken.

@@ -7,7 +7,10 @@
 
 #include "base/planted.h"
 #include "base/text/base64.h"
+#include "broker/admin/routes.h"
+#include "broker/admin/sasl_logins.h"
 #include "broker/kafka/login/password_check.h"
+#include "broker/kafka/login/session_groups.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/rights.h"
 
@@ -26,16 +29,15 @@ using metadata::RightsMode;
 
 constexpr std::string_view kBasic = "Basic ";
 constexpr std::string_view kBearer = "Bearer ";
+constexpr std::string_view kSession = "Session ";
 constexpr std::string_view kNoLogin =
-    "{} requires authentication: a user name and password, or with `admin_tls` and "
-    "`tls_client_authority` a client certificate";
+    "{} requires authentication: a user name and password, a token, or a client certificate";
 constexpr std::string_view kNeedsTls =
-    "{} requires authentication, and accepts passwords from other machines only over "
-    "TLS: set "
-    "`admin_tls: true` in the node configuration file";
+    "{} requires authentication, and accepts passwords from other machines only over TLS: use "
+    "https://, for which the broker needs a listener with TLS or `admin_tls: true`";
 constexpr std::string_view kBehind =
     "this broker's users and ACLs may be out of date, so it accepts only client certificates of "
-    "`super_users`; /readyz shows what the broker is waiting for";
+    "`super_users`; its log shows what the broker is waiting for";
 constexpr std::string_view kWrong = "authentication failed: the user name or the password is wrong";
 constexpr std::string_view kTooManyLogins =
     "too many authentication requests are pending; retry later";
@@ -49,10 +51,6 @@ HttpAnswer Refusal(int status, std::string_view text) {
 
 HttpAnswer RefusalAt(const GuardedPort& port, int status, std::string_view text) {
   return Refusal(status, fmt::format(fmt::runtime(text), port.description));
-}
-
-bool TakesPasswords(const HttpRequest& request) {
-  return request.encrypted || request.from_this_machine;
 }
 
 std::optional<Operation> OperationOf(Need need) {
@@ -89,24 +87,24 @@ std::optional<Credentials> ParseBasic(std::string_view authorization) {
   return Credentials{pair.substr(0, colon), Secret(std::string_view(pair).substr(colon + 1))};
 }
 
-std::string_view MechanismOf(const Login& login) {
-  if (login.token) return "Bearer";
-  return login.authorization.empty() ? "certificate" : "Basic";
-}
-
 }  // namespace
 
 HttpAnswer Guard::Answer(const HttpRequest& request) {
-  const bool unguarded = !options_.has_security && Mode() == RightsMode::kOff && !DemandsLogin();
-  if (unguarded || NeedFor(request) == Need::kNothing) return Pass(request, metadata::kAnonymous);
   const auto authorization = request.Header("Authorization");
+  if (environment_.sasl != nullptr && RouteOf(request) == &route::kSaslLogin)
+    return environment_.sasl->TakeMessage(request,
+                                          AfterScheme(authorization.value_or(""), kSession));
+  if (!options_.has_security && Mode() == RightsMode::kOff &&
+      !DemandsLogin(request, NeedFor(request)))
+    return Pass(request, metadata::kAnonymous);
   if (!request.certificate_subject.empty()) {
     const auto principal =
         options_.principal_rules.PrincipalOf(std::string(request.certificate_subject));
-    if (principal && (!authorization || CallerOf(request, *principal).super_user))
+    const bool is_login = !authorization && TakesCertificates();
+    if (principal && (is_login || CallerOf(request, *principal).super_user))
       return ByCertificate(request, *principal);
-    if (!authorization) {
-      return Reject(request, {},
+    if (is_login) {
+      return Reject(request, {.principal = "", .mechanism = "certificate"},
                     {401, principal.error().text,
                      "no rule of `tls_principal_rules` matches the client certificate"});
     }
@@ -117,20 +115,23 @@ HttpAnswer Guard::Answer(const HttpRequest& request) {
 HttpAnswer Guard::ByCertificate(const HttpRequest& request, const std::string& principal) {
   const auto& known = *request.login;
   if (known && known->authorization.empty()) return CheckRight(request, principal);
-  Login login{.principal = principal};
+  Login login{.principal = principal, .mechanism = "certificate"};
   if (!KnowsEnoughFor(request) && !CallerOf(request, principal).super_user)
     return Reject(request, login, {503, "the broker is behind", kBehind});
-  return Accept(request, std::move(login));
+  return Accept(request, login);
 }
 
 HttpAnswer Guard::ByPassword(const HttpRequest& request, std::string_view authorization) {
-  Login login{.principal = "", .authorization = Secret(authorization)};
+  Login login{.principal = "", .mechanism = "Basic", .authorization = Secret(authorization)};
   const auto& known = *request.login;
   if (known && known->authorization == login.authorization && IsStillValid(*known))
     return CheckRight(request, known->principal);
+  const std::string_view session = AfterScheme(authorization, kSession);
+  if (environment_.sasl != nullptr && !session.empty())
+    return BySession(request, std::move(login), session);
   if (!TakesPasswords(request)) return Reject(request, login, {403, "no TLS", kNeedsTls});
   if (environment_.token_keys != nullptr && !AfterScheme(authorization, kBearer).empty()) {
-    login.token.emplace();
+    login.mechanism = "Bearer";
     if (!KnowsEnoughFor(request))
       return Reject(request, login, {503, "the broker is behind", kBehind});
     return {.later = [this, request, login](const Responder& tell) {
@@ -155,12 +156,26 @@ HttpAnswer Guard::ByPassword(const HttpRequest& request, std::string_view author
   }};
 }
 
+HttpAnswer Guard::BySession(const HttpRequest& request, Login login, std::string_view id) {
+  auto accepted = environment_.sasl->Redeem(request, id);
+  login.mechanism = accepted ? accepted->mechanism : "SASL";
+  if (!accepted)
+    return Reject(request, login, {401, "no such session", "the login has timed out; retry"});
+  const Credential& credential = accepted->credential;
+  login.principal = "User:" + credential.user;
+  login.token = credential.token;
+  if (credential.delegation) login.delegation_token = credential.delegation->id;
+  if (!KnowsEnoughFor(request))
+    return Reject(request, login, {503, "the broker is behind", kBehind});
+  return Accept(request, login);
+}
+
 HttpAnswer Guard::OnChecked(const HttpRequest& request, Login login,
                             Result<ScramVerifier> matched) {
   if (matched) {
     login.verifier = std::move(*matched);
     // The user may have been changed while the password was hashed.
-    if (IsStillValid(login)) return Accept(request, std::move(login));
+    if (IsStillValid(login)) return Accept(request, login);
   }
   return RejectLater(request, login, {401, "wrong user or password", kWrong});
 }
@@ -185,6 +200,7 @@ void Guard::VerifyToken(const HttpRequest& request, const Login& login, bool key
     if (used != source.keys()) return VerifyToken(request, login, keys_are_current, tell);
     if (*grant) {
       return tell(Accept(request, {.principal = "User:" + (*grant)->user,
+                                   .mechanism = login.mechanism,
                                    .authorization = login.authorization,
                                    .token = **grant}));
     }
@@ -207,13 +223,20 @@ HttpAnswer Guard::RejectLater(const HttpRequest& request, const Login& tried,
   }};
 }
 
-HttpAnswer Guard::Accept(const HttpRequest& request, Login login) {
+HttpAnswer Guard::Accept(const HttpRequest& request, const Login& login) {
+  *request.login = std::make_shared<const Login>(login);
+  const auto image = environment_.known().image;
+  const std::string groups = image
+                                 ? DescribeSessionGroups(image->acls, login.principal,
+                                                         CallerOf(request, login.principal).groups)
+                                 : "";
   environment_.audit.Write(AuditEvent::kLogin, {{"principal", login.principal},
                                                 {"address", request.address},
                                                 {"listener", options_.port.listener},
-                                                {"mechanism", MechanismOf(login)}});
-  *request.login = std::make_shared<const Login>(std::move(login));
-  return CheckRight(request, (*request.login)->principal);
+                                                {"mechanism", login.mechanism},
+                                                {"token", login.delegation_token},
+                                                {"groups", groups}});
+  return CheckRight(request, login.principal);
 }
 
 HttpAnswer Guard::Reject(const HttpRequest& request, const Login& tried, const Failure& failure) {
@@ -221,16 +244,18 @@ HttpAnswer Guard::Reject(const HttpRequest& request, const Login& tried, const F
   environment_.audit.Write(AuditEvent::kLoginFailed, {{"principal", tried.principal},
                                                       {"address", request.address},
                                                       {"listener", options_.port.listener},
-                                                      {"mechanism", MechanismOf(tried)},
+                                                      {"mechanism", tried.mechanism},
                                                       {"reason", failure.reason}});
   // Where no login is demanded, the header may be meant for a proxy in front of the port.
-  return DemandsLogin() ? RefusalAt(options_.port, failure.status, failure.text)
-                        : WithoutLogin(request);
+  return DemandsLogin(request, NeedFor(request))
+             ? RefusalAt(options_.port, failure.status, failure.text)
+             : WithoutLogin(request);
 }
 
 HttpAnswer Guard::WithoutLogin(const HttpRequest& request) {
-  if (!DemandsLogin()) {
-    if (Mode() == RightsMode::kReport)
+  const Need need = NeedFor(request);
+  if (!DemandsLogin(request, need)) {
+    if (need != Need::kNothing && Mode() == RightsMode::kReport)
       TraceDenial(AuditEvent::kWouldDeny, request, metadata::kAnonymous);
     return Pass(request, metadata::kAnonymous);
   }
@@ -261,6 +286,12 @@ HttpAnswer Guard::CheckRight(HttpRequest request, const std::string& principal) 
 
 HttpAnswer Guard::Pass(HttpRequest request, std::string_view principal) const {
   request.caller = CallerOf(request, principal);
+  const auto image = environment_.known().image;
+  request.may_describe = principal == metadata::kAnonymous
+                             ? !DemandsLogin(request, Need::kDescribe)
+                             : Mode() != RightsMode::kEnforce || request.caller.super_user ||
+                                   (image && HasRight(*image, request.caller, Operation::kDescribe,
+                                                      metadata::kClusterResource));
   return environment_.admitted(request);
 }
 
@@ -270,8 +301,19 @@ bool Guard::KnowsEnoughFor(const HttpRequest& request) const {
          (known.image && request.from_this_machine && NeedFor(request) == Need::kRecover);
 }
 
-bool Guard::DemandsLogin() const {
-  return options_.login_required || Mode() == RightsMode::kEnforce;
+bool Guard::DemandsLogin(const HttpRequest& request, Need need) const {
+  return need != Need::kNothing && (options_.login_required || Mode() == RightsMode::kEnforce ||
+                                    !options_.anonymous.Admits(request, need));
+}
+
+bool Guard::TakesPasswords(const HttpRequest& request) const {
+  return request.encrypted || request.from_this_machine || options_.passwords_without_tls;
+}
+
+bool Guard::TakesCertificates() const {
+  return options_.certificate_logins == CertificateLogins::kAll ||
+         (options_.certificate_logins == CertificateLogins::kIfEnforced &&
+          Mode() == RightsMode::kEnforce);
 }
 
 RightsMode Guard::Mode() const {
@@ -301,9 +343,10 @@ metadata::Caller Guard::CallerOf(const HttpRequest& request, std::string_view pr
                           .address = metadata::NormalAddress(request.address),
                           .super_user = std::ranges::count(options_.super_users, principal) > 0};
   const Login* login = request.login != nullptr ? request.login->get() : nullptr;
-  if (login == nullptr || !login->token || login->principal != principal) return caller;
+  if (login == nullptr || login->principal != principal) return caller;
+  caller.delegated = !login->delegation_token.empty();
   const auto image = environment_.known().image;
-  if (image && image->format_version >= metadata::kVersionOfUserGroups)
+  if (login->token && image && image->format_version >= metadata::kVersionOfUserGroups)
     caller.groups = login->token->groups;
   return caller;
 }

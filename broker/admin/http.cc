@@ -8,7 +8,9 @@
 #include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/beast/http.hpp>
+#include <cerrno>
 #include <map>
 #include <optional>
 #include <sstream>
@@ -54,6 +56,7 @@ class Server;
 
 struct Client {
   std::string address;
+  std::string own_address;
   bool on_this_machine = false;
 };
 
@@ -66,6 +69,8 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   const std::string& address() const { return client_.address; }
 
  private:
+  void AwaitFirstByte();
+  void BeginHandshake(Descriptor socket);
   void OnHandshake(Result<TlsConnection> connection);
   void Open(Descriptor socket, TlsSession tls);
   void ReadRequest();
@@ -84,7 +89,8 @@ class HttpSession : public std::enable_shared_from_this<HttpSession> {
   const std::uint64_t id_;
   const Client client_;
   TimerId deadline_;
-  std::shared_ptr<const TlsContext> tls_;  // of the handshake
+  std::optional<asio::posix::stream_descriptor> undecided_;  // until its first byte is here
+  std::shared_ptr<const TlsContext> tls_;                    // of the handshake
   std::optional<TlsHandshake> handshake_;
   std::optional<Certificate> certificate_;
   std::shared_ptr<const Login> login_;
@@ -139,9 +145,31 @@ class Server final : public HttpServer {
 };
 
 void HttpSession::Start(Descriptor socket) {
-  if (!server_->options().encrypted) return Open(std::move(socket), {});
-  const HttpServerPlace& place = server_->place();
+  if (server_->place().tls == nullptr) return Open(std::move(socket), {});
   SetDeadline();
+  if (server_->options().encrypted) return BeginHandshake(std::move(socket));
+  error_code error;
+  (void)undecided_.emplace(*server_->place().io).assign(socket.get(), error);
+  if (error) return End();
+  socket.Release();
+  AwaitFirstByte();
+}
+
+void HttpSession::AwaitFirstByte() {
+  const auto readable = [this, self = shared_from_this()](error_code error) {
+    if (server_ == nullptr) return;
+    unsigned char first = 0;
+    const auto count = ::recv(undecided_->native_handle(), &first, 1, MSG_PEEK | MSG_DONTWAIT);
+    if (!error && count < 0 && errno == EAGAIN) return AwaitFirstByte();
+    if (error || count != 1) return End();
+    Descriptor socket(undecided_->release());
+    first == kTlsFirstByte ? BeginHandshake(std::move(socket)) : Open(std::move(socket), {});
+  };
+  undecided_->async_wait(asio::posix::stream_descriptor::wait_read, readable);
+}
+
+void HttpSession::BeginHandshake(Descriptor socket) {
+  const HttpServerPlace& place = server_->place();
   tls_ = place.tls->current();
   handshake_.emplace(
       *place.io, *place.crypto, std::move(socket),
@@ -257,6 +285,7 @@ void HttpSession::OnRequest() {
                     .from_this_machine = client_.on_this_machine,
                     .body = request.body(),
                     .address = client_.address,
+                    .own_address = client_.own_address,
                     .encrypted = tls_ != nullptr,
                     .login = &login_};
   if (certificate_) asked.certificate_subject = certificate_->subject;
@@ -325,6 +354,7 @@ void HttpSession::End() {
   server_->place().loop->Cancel(deadline_);
   ReleaseBody();
   std::exchange(server_, nullptr)->Remove(id_);
+  undecided_.reset();
   handshake_.reset();
   stream_.reset();
 }
@@ -364,7 +394,7 @@ void Server::Admit(tcp::socket socket) {
   const auto remote = Plain(socket.remote_endpoint(gone).address());
   const auto local = Plain(socket.local_endpoint(error).address());
   // Who connects to an address of its own machine has that address, too (ip-route(8)).
-  Client client{remote.to_string(), remote.is_loopback() || remote == local};
+  Client client{remote.to_string(), local.to_string(), remote.is_loopback() || remote == local};
   if (gone || error || !MakeRoomFor(client.address)) return;
   (void)socket.set_option(tcp::no_delay(true), error);
   (void)socket.native_non_blocking(true, gone);

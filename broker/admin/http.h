@@ -9,6 +9,8 @@
 // 4. A connection with a client certificate is not used again after the certificate has
 //    expired or the TLS files were replaced.
 // 5. Bodies above 64 KiB share `large_bodies_bytes_max`; one that does not fit is refused with 503.
+// 6. A port with a certificate takes TLS. Unless it is `encrypted`, it also takes plain HTTP; the
+//    first byte decides.
 #pragma once
 
 #include <cstdint>
@@ -37,7 +39,7 @@ struct HttpServerOptions {
   std::uint16_t port = 9644;  // 0 = the system chooses
   std::size_t connections_max = 64;
   Duration request_time_max = std::chrono::seconds(30);
-  bool encrypted = false;
+  bool encrypted = false;  // plain HTTP is refused
   ClientAuth client_auth = ClientAuth::kNone;
   std::string name = "the admin port";  // in errors
   // The console sends its offsets in every partition of a topic.
@@ -53,7 +55,7 @@ using HandshakeFailed = std::function<void(const std::string& address, const Err
 struct HttpServerPlace {
   boost::asio::io_context* io = nullptr;
   Loop* loop = nullptr;
-  // Needed if the port is encrypted.
+  // Null without a certificate.
   CryptoPool* crypto = nullptr;
   const TlsReloader* tls = nullptr;
   HandshakeFailed handshake_failed = {};

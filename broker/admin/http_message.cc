@@ -18,4 +18,8 @@ std::optional<std::string_view> HttpRequest::Header(std::string_view name) const
   return std::nullopt;
 }
 
+bool HttpRequest::IsProxied() const {
+  return Header("Forwarded") || Header("X-Forwarded-For") || Header("X-Real-IP") || Header("Via");
+}
+
 }  // namespace kronika::broker::admin

@@ -39,17 +39,21 @@ struct HttpRequest {
   bool from_this_machine = false;
   std::vector<HttpHeader> headers = {};
   std::string_view body = {};
-  std::string_view address = {};  // the client's, numeric and without the port
+  std::string_view address = {};      // the client's, numeric and without the port
+  std::string_view own_address = {};  // the one that the client connected to
   bool encrypted = false;
   std::string_view certificate_subject = {};      // of the client's verified certificate
   std::shared_ptr<const Login>* login = nullptr;  // the connection's place for the guard
   // Set by the guard.
   metadata::Caller caller = {};
-  bool authorized = false;  // a login as a super user, or with a right that is enforced
+  bool authorized = false;    // a login as a super user, or with a right that is enforced
+  bool may_describe = false;  // the caller may read the broker's reports
 
   std::string_view path() const { return target.substr(0, target.find('?')); }
   // The value of the first header with this name, in whatever case it was written.
   std::optional<std::string_view> Header(std::string_view name) const;
+  // Whether a header shows that a proxy has passed it on.
+  bool IsProxied() const;
 };
 
 using Handler = std::function<HttpAnswer(const HttpRequest&)>;

@@ -294,6 +294,9 @@ inline constexpr Route<api::NoParameters, api::Accepted> kBeginGeneration{
     Need::kRecover,
     {.name = "beginGeneration", .summary = "Internal: this broker goes on with that metadata."}};
 
+// The guard responds to this one; see sasl_logins.h.
+inline constexpr RouteSpec kSaslLogin{"POST", "/v1/login/*", Need::kNothing};
+
 // cmd/services/console responds to these. Its other views are judged by the requests that they
 // make for their visitor.
 inline constexpr RouteSpec kRoot{"GET", "/", Need::kLogin};
@@ -303,12 +306,13 @@ inline constexpr RouteSpec kMirrorsView{kAnyMethod, "/console/api/mirrors", Need
 inline constexpr RouteSpec kConsolePath{kAnyMethod, "/console/*", Need::kLogin};
 
 // The first route that matches a request decides.
-inline constexpr auto kAll = std::tie(
-    kLive, kReady, kCaughtUp, kMetrics, kClientMetrics, kOpenApi, kStatus, kHealth, kFounding,
-    kBrokers, kBrokerState, kCanStop, kAddBroker, kReplaceBroker, kDrain, kUndrain, kDecommission,
-    kBeginCheck, kDigest, kCheck, kBalance, kSetBalanceMode, kReleasePins, kStorage, kClaimLosses,
-    kClaim, kClaimOwn, kMirrors, kMirrorReport, kChangeMirrors, kPromote, kInspect, kSurvey, kHold,
-    kUploadPlan, kBeginGeneration, kRoot, kConsole, kClusterView, kMirrorsView, kConsolePath);
+inline constexpr auto kAll =
+    std::tie(kLive, kReady, kCaughtUp, kMetrics, kClientMetrics, kOpenApi, kStatus, kHealth,
+             kFounding, kBrokers, kBrokerState, kCanStop, kAddBroker, kReplaceBroker, kDrain,
+             kUndrain, kDecommission, kBeginCheck, kDigest, kCheck, kBalance, kSetBalanceMode,
+             kReleasePins, kStorage, kClaimLosses, kClaim, kClaimOwn, kMirrors, kMirrorReport,
+             kChangeMirrors, kPromote, kInspect, kSurvey, kHold, kUploadPlan, kBeginGeneration,
+             kSaslLogin, kRoot, kConsole, kClusterView, kMirrorsView, kConsolePath);
 
 // Calls `visit(route)` for each route that has a request and a response.
 void ForEachTyped(auto visit) {

@@ -39,6 +39,15 @@ Result<client::RegistryClient> ReadRegistryClient(const Arguments& arguments) {
                   "save it with `kronika profile set NAME --registry URL`");
     }
     endpoint->urls = {std::string(kDefaultRegistryUrl)};
+    if (endpoint->requires_tls)
+      endpoint->urls.front().replace(0, std::string_view("http").size(), "https");
+  }
+  const auto is_plain = [](const std::string& url) { return url.starts_with("http://"); };
+  if (endpoint->requires_tls && std::ranges::any_of(endpoint->urls, is_plain)) {
+    return Fail(ErrorCode::kInvalidArgument,
+                "the registry inherits a login that requires TLS (security.protocol=SASL_SSL), but "
+                "its URL is http://; use https://",
+                path);
   }
   return client::RegistryClient(client::HttpTransport(std::move(*endpoint)),
                                 client::Milliseconds(timeout));

@@ -5,8 +5,14 @@
 // On the broker's loop; it lives as long as the loop turns.
 #pragma once
 
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/rarely.h"
 #include "broker/admin/guard.h"
 #include "broker/admin/router.h"
+#include "broker/admin/sasl_logins.h"
 #include "cmd/services/host/service_host.h"
 #include "config/options.h"
 
@@ -16,8 +22,11 @@ class CryptoPool;
 
 namespace kronika::cmd {
 
-// What the guards of the admin port and of the schema registry go by.
-broker::admin::GuardOptions GuardOptionsOf(const config::Options& options);
+// What the guards of the admin port and of the schema registry go by. It may wait for DNS.
+enum class HttpPortKind : std::uint8_t { kAdmin, kRegistry };
+broker::admin::GuardOptions GuardOptionsOf(const config::Options& options, HttpPortKind port);
+// Null unless OAUTHBEARER is enabled.
+broker::KeySource* BearerKeysOf(const config::Options& options, broker::KeySource* keys);
 broker::admin::KnownRights RightsKnownTo(const broker::Broker& broker);
 
 class AdminService {
@@ -28,6 +37,9 @@ class AdminService {
     const broker::admin::Router& router;
     CryptoPool& crypto;
     host::ServiceHost& services;
+    Log& log;
+    broker::KeySource* oauth_keys = nullptr;
+    broker::KerberosAcceptor* kerberos = nullptr;
   };
 
   AdminService(Parts parts, const config::Options& options);
@@ -43,9 +55,18 @@ class AdminService {
   }
 
  private:
-  broker::admin::HttpAnswer Route(const broker::admin::HttpRequest& request) const;
+  broker::admin::HttpAnswer Route(const broker::admin::HttpRequest& request);
+  // Replaces a probe's reason, which names brokers and topics, and writes it to the log instead.
+  broker::admin::HttpAnswer Conceal(broker::admin::HttpAnswer probe);
+  const broker::Realm* LoginRealm();
 
   const Parts parts_;
+  const config::Options& options_;
+  std::optional<broker::Services> services_;  // once the broker has started
+  std::optional<broker::Realm> realm_;
+  std::string logged_probe_;
+  Rarely probe_lines_{std::chrono::seconds(5)};
+  broker::admin::SaslLogins sasl_;
   broker::admin::Guard guard_;
 };
 

@@ -98,7 +98,8 @@ class VoterExchange {
          .self = options_.node_id,
          .higher_id_waits = {},
          .tls = PeerTlsOptionsOf(options_, cluster),
-         .choice = TransportChoiceOf(options_.peer_transport)},
+         .choice = TransportChoiceOf(options_.peer_transport),
+         .only_own_user = [this] { return KeepsOtherUsersOut(options_, nullptr); }},
         {.hello = [this] { return bootstrap_.Hello(); }, .polled = on_answer});
     if (!started) return std::unexpected(std::move(started).error());
     transport_ = std::move(*started);

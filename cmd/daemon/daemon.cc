@@ -165,7 +165,9 @@ Status Daemon::Open() {
       *broker_, *server_, ThisBuild().version, ThisBuild().commit, directory_->files.journal.why});
   KRONIKA_TRY(HostServices());
   admin_ = std::make_unique<AdminService>(
-      AdminService::Parts{*broker_, handlers_->router(), crypto_, *services_}, options_);
+      AdminService::Parts{*broker_, handlers_->router(), crypto_, *services_, *log_,
+                          oauth_keys_.get(), login_keys_.kerberos.get()},
+      options_);
   broker_->Start([this](Status started) { OnStarted(std::move(started)); });
   return {};
 }
@@ -204,6 +206,7 @@ Status Daemon::OpenPeers() {
        .workers = workers_.get(),
        .tls = PeerTlsOptionsOf(options_, identity.cluster),
        .choice = TransportChoiceOf(options_.peer_transport),
+       .only_own_user = [this] { return KeepsOtherUsersOut(options_, broker_->Image().get()); },
        .may_hold_older_brokers =
            [this] {
              const metadata::ImagePtr image = broker_->Image();

@@ -3,6 +3,9 @@
 
 #include <utility>
 
+#include "base/contains.h"
+#include "metadata/image/image.h"
+
 namespace kronika::cmd {
 namespace {
 
@@ -57,6 +60,14 @@ raft::TransportChoice TransportChoiceOf(config::PeerTransport value) {
       return raft::TransportChoice::kGrpc;
   }
   std::unreachable();
+}
+
+bool KeepsOtherUsersOut(const config::Options& options, const metadata::Image* image) {
+  if (!options.peer_listener.loopback() || options.peer_tls == config::PeerTls::kRequire ||
+      Contains(options.allow_insecure_on, "peer"))
+    return false;
+  return options.HasSecurity() ||
+         (image != nullptr && image->rights == metadata::RightsMode::kEnforce);
 }
 
 void CollectPeerTransport(broker::admin::MetricsText& out, const raft::PeerTransport& transport) {

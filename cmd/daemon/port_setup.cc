@@ -56,8 +56,6 @@ std::optional<registry::HttpPort::Setup> RegistryPortOf(const config::Options& o
                                                         const RegistrySurroundings& around) {
   const auto& address = options.schema_registry_listener;
   if (!address) return std::nullopt;
-  const bool takes_tokens =
-      std::ranges::count(options.sasl_mechanisms, std::string_view("OAUTHBEARER")) > 0;
   return registry::HttpPort::Setup{
       .place = {.io = &around.loop.context(),
                 .loop = &around.loop,
@@ -69,9 +67,9 @@ std::optional<registry::HttpPort::Setup> RegistryPortOf(const config::Options& o
                  .encrypted = options.admin_tls,
                  .client_auth = options.tls_client_authority.empty() ? ClientAuth::kNone
                                                                      : ClientAuth::kRequested},
-      .guard = GuardOptionsOf(options),
+      .guard = GuardOptionsOf(options, HttpPortKind::kRegistry),
       .known = [&broker = around.broker] { return RightsKnownTo(broker); },
-      .token_keys = takes_tokens ? around.oauth_keys : nullptr};
+      .token_keys = BearerKeysOf(options, around.oauth_keys)};
 }
 
 }  // namespace kronika::cmd

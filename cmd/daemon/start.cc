@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <memory>
 #include <utility>
@@ -102,7 +103,10 @@ std::optional<int> RunDaemon(const config::Options& options, ProcessState& proce
   if (!log) return PrintError(log.error());
   LogFirstLine(**log, options);
   const DescriptorShares descriptors = TakeDescriptors(**log, options);
-  if (options.console == config::ConsoleMode::kOpen) {
+  const auto demands_login = [&](const auto& each) { return options.DemandsLogin(each.name); };
+  if (options.console == config::ConsoleMode::kOpen &&
+      options.admin_login == config::AdminLogin::kAuto &&
+      !std::ranges::all_of(options.listeners, demands_login)) {
     (*log)->Warn("the console is open: anyone who can connect to {} can read all records",
                  options.admin_listener.Describe());
   }

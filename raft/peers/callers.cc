@@ -9,6 +9,7 @@
 
 #include "base/net/host_port.h"
 #include "base/plural.h"
+#include "raft/peers/socket_owner.h"
 #include "raft/peers/socket_peer_stream.h"
 
 namespace kronika::raft {
@@ -95,6 +96,10 @@ void Callers::HandOn(std::uint64_t number) {
   Caller& caller = found.mapped();
   char first = 0;
   if (recv(caller.connected.get(), &first, 1, MSG_PEEK | MSG_DONTWAIT) != 1) return;
+  if (takers_.only_own_user()) {
+    const Status own = CheckOwnUser(caller.connected, OtherEnd::kCaller);
+    if (!own) return Refuse(other_users_, caller.host, own.error().text);
+  }
   if (first == static_cast<char>(kTlsFirstByte)) {
     if (tls_ == nullptr) {
       return Refuse(steps_told_, caller.host,

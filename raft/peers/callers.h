@@ -35,6 +35,7 @@ class Callers {
     // The error says why the caller was not taken.
     std::function<Status(PeerConnection)> grpc;
     std::function<void(const LinkHello&, PeerConnection)> link;
+    std::function<bool()> only_own_user = [] { return false; };  // see socket_owner.h
   };
   // kAlreadyExists if the address is in use, kInvalidArgument if it is not of this machine.
   // `tls` is null, or outlives the callers.
@@ -77,6 +78,7 @@ class Callers {
   std::uint64_t refused_ = 0;
   Rarely strangers_told_;
   Rarely steps_told_;
+  Rarely other_users_;
   Rarely handshakes_told_;
   Rarely crowds_told_;
   Rarely grpc_refusals_;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/plural.h"
+#include "raft/peers/socket_owner.h"
 #include "raft/peers/socket_peer_stream.h"
 #include "raft/peers/transport_impl.h"
 
@@ -60,7 +61,8 @@ Status PeerTransportImpl::Listen() {
                  Callers::Listen(loop_, log_, options_.listen_address, tls_.get(),
                                  {.socket = by_socket,
                                   .grpc = std::bind_front(&PeerTransportImpl::AcceptGrpc, this),
-                                  .link = std::bind_front(&FurtherLinks::Accept, links_.get())}));
+                                  .link = std::bind_front(&FurtherLinks::Accept, links_.get()),
+                                  .only_own_user = options_.only_own_user}));
   return {};
 }
 
@@ -155,6 +157,10 @@ void PeerTransportImpl::Dial(Key key) {
   dialler_.Connect(address, kDialPatience, [this, key, address](Result<Descriptor> connected) {
     auto done = std::bind_front(&PeerTransportImpl::OnConnected, this, key, address);
     if (!connected) return done(std::unexpected(std::move(connected).error()));
+    if (options_.only_own_user()) {
+      Status own = CheckOwnUser(*connected, OtherEnd::kListener);
+      if (!own) return done(std::unexpected(std::move(own).error()));
+    }
     if (!DialsTls()) return done(PeerConnection{.socket = std::move(*connected)});
     tls_->Dial(std::move(*connected),
                {.peer = key.first, .timeout = kDialPatience, .http2 = DialsGrpc()},

@@ -47,6 +47,8 @@ struct PeerTransportOptions {
   bool as_earlier_releases = false;                    // speaks gRPC alone; for tests
   PeerTlsOptions tls = {};
   TransportChoice choice = TransportChoice::kSockets;
+  // Whether connections on loopback must be with this process's user (socket_owner.h).
+  std::function<bool()> only_own_user = [] { return false; };
   // Whether the cluster may still hold a broker that speaks gRPC alone.
   std::function<bool()> may_hold_older_brokers = [] { return false; };
 };

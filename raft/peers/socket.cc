@@ -202,7 +202,7 @@ std::string CallerOf(const Descriptor& connected) {
   const bool known =
       getpeername(connected.get(), reinterpret_cast<sockaddr*>(&address), &size) == 0 &&
       getnameinfo(at, size, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST) == 0;
-  return known ? host.data() : "somebody";
+  return known ? host.data() : kUnknownCaller;
 }
 
 void Prepare(const Descriptor& connected) {

@@ -44,6 +44,7 @@ class Dialler {
   const std::shared_ptr<Gate> gate_;
 };
 
+inline constexpr const char* kUnknownCaller = "somebody";
 // The address of the other end, for people.
 std::string CallerOf(const Descriptor& connected);
 

@@ -158,7 +158,8 @@ class SecureMove(unittest.TestCase):
         self.take(dial)
         self.assertEqual(0, self.plain_connections())
         self.take(require)
-        login = cluster.login("shop", self.take(report))
+        told = self.take(report)
+        login, password = cluster.login("shop", told), re.findall(r"shown only now: (\w+)", told)[1]
         wait_for(lambda: any(re.search("would_deny.*User:ANONYMOUS", cluster.log(broker)) for broker in range(BROKERS)),
                  30, "the log names the plain clients")
         # kcat is stopped while it is idle: it commits a record that arrives with the signal, and does not print it.
@@ -171,6 +172,8 @@ class SecureMove(unittest.TestCase):
         with wire.Connection(cluster.port(0), 30) as anonymous:
             wait_for(lambda: anonymous.leader(TOPIC)[0] == TOPIC_AUTHORIZATION_FAILED, 30, "a plain client is refused")
         self.take(remove_plain)
+        self.assertEqual(401, cluster.console_topics()[0])
+        self.assertIn(TOPIC, cluster.console_topics("operator", password)[1])
         self.assertTrue(all(ports.is_free(cluster.port(broker)) for broker in range(BROKERS)))
         self.shops[-1].load.finish()
         self.assert_all_is_read()

@@ -133,9 +133,13 @@ class Secured(Kronika):
         return run([BINARY, *words, "-b", self.addresses("SSL"), "--command-config", self.properties("SSL")], seconds, check, stdin=stdin)
 
     def get(self, broker, path):
-        tls = self.authority.context(self.client(ROOT_USER)) if str(self.settings.get("admin_tls")).lower() == "true" else None
+        """As a super user, where the port may ask for a login."""
+        is_open = self.rights != "enforce" and "PLAINTEXT" in self.protocols and self.settings.get("admin_login") != "required"
+        has_tls = any(name.endswith("SSL") for name in self.protocols)
+        over_tls = str(self.settings.get("admin_tls")).lower() == "true" or (has_tls and not is_open and ROOT_USER not in self.users)
+        tls = self.authority.context(self.client(ROOT_USER)) if over_tls else None
         request = urllib.request.Request(f"{'https' if tls else 'http'}://127.0.0.1:{self.admin_port(broker)}{path}")
-        if not tls and ROOT_USER in self.users and (self.rights == "enforce" or self.settings.get("admin_login") == "required"):
+        if not tls and ROOT_USER in self.users and not is_open:
             request.add_header("Authorization", "Basic " + b64encode(f"{ROOT_USER}:{self.password(ROOT_USER)}".encode()).decode())
         with urllib.request.urlopen(request, timeout=30, context=tls) as answer:
             return answer.read().decode()

@@ -5,12 +5,14 @@ A YAML block changes the node files, and brokers that run are restarted one afte
 broker if it begins with "# on every host".
 """
 
+import base64
 import os
 import re
 import ssl
 import urllib.request
 from pathlib import Path
 
+import doors
 import manual
 import ports
 import secured
@@ -58,12 +60,18 @@ class Operator(Kronika):
         return run(["env", "-C", self.home, "bash", "-ec", self.here(script, broker)], 120, check, environment)
 
     def get(self, broker, path):
-        if "admin_tls: true" not in self.config(broker).read_text():
+        if "peer_tls: require" not in self.config(broker).read_text() or not (self.home / "certs/client-admin").exists():
             return super().get(broker, path)
         tls = ssl.create_default_context(cafile=self.home / "certs/ca.pem")
         tls.load_cert_chain(self.home / "certs/client-admin/keystore.pem")
         with urllib.request.urlopen(f"https://127.0.0.1:{self.admin_port(broker)}{path}", timeout=30, context=tls) as answer:
             return answer.read().decode()
+
+    def console_topics(self, user=None, password=None):
+        """The status and the text of the console's list of topics, as a browser on host1 gets it."""
+        login = "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode() if user else None
+        return doors.knock(doors.Door("admin", "POST", "/console/api/topics"), {"admin": f"http://127.0.0.1:{self.admin_port(0)}"},
+                           authorization=login)
 
     def restart_and_wait(self, broker):
         self.restart(broker)

@@ -50,8 +50,8 @@ std::unexpected<Error> NotProved(std::string_view what) {
 
 class Exchange {
  public:
-  Exchange(Connection& connection, const Login& login, Moment deadline)
-      : connection_(connection), login_(login), deadline_(deadline) {}
+  Exchange(const SaslChannel& channel, const std::string& host, const Login& login, Moment deadline)
+      : channel_(channel), host_(host), login_(login), deadline_(deadline) {}
 
   Answer Run() {
     if (const auto scram = ParseScramMechanism(login_.mechanism)) return Scram(*scram);
@@ -88,9 +88,7 @@ class Exchange {
   }
 
   Answer Say(std::string_view message) {
-    kafka::SaslAuthenticateRequest request;
-    request.auth_bytes = Slice::CopyOf(message);
-    auto answer = connection_.Call(request, deadline_);
+    auto answer = channel_(message);
     if (!answer || answer->error_code == KafkaError::kNone) return answer;
     const std::string why =
         answer->error_message.value_or(std::string(kafka::Text(answer->error_code)));
@@ -100,8 +98,7 @@ class Exchange {
 
   Answer Kerberos() {
     KerberosContext context;
-    KRONIKA_ASSIGN(const auto ticket,
-                   context.Initiate(*login_.kerberos, connection_.address().host));
+    KRONIKA_ASSIGN(const auto ticket, context.Initiate(*login_.kerberos, host_));
     KRONIKA_ASSIGN(const auto proof, Say(ticket));
     KRONIKA_TRY(context.CheckProof(proof.auth_bytes.text()));
     KRONIKA_ASSIGN(const auto offer, Say(""));
@@ -162,7 +159,8 @@ class Exchange {
     return verdict;
   }
 
-  Connection& connection_;
+  const SaslChannel& channel_;
+  const std::string& host_;
   const Login& login_;
   Moment deadline_;
 };
@@ -183,8 +181,20 @@ Result<Milliseconds> LogIn(Connection& connection, const Login& login, Moment de
                 "this listener does not use SASL authentication; connect to the port of a SASL "
                 "listener, or change security.protocol");
   }
-  KRONIKA_ASSIGN(const auto last, Exchange(connection, login, deadline).Run());
+  const SaslChannel channel = [&](std::string_view message) {
+    kafka::SaslAuthenticateRequest request;
+    request.auth_bytes = Slice::CopyOf(message);
+    return connection.Call(request, deadline);
+  };
+  KRONIKA_ASSIGN(const auto last,
+                 Exchange(channel, connection.address().host, login, deadline).Run());
   return std::min(Milliseconds(last.session_lifetime_ms), kLifetimeMax);
+}
+
+Status LogIn(const SaslChannel& channel, const std::string& host, const Login& login,
+             Moment deadline) {
+  KRONIKA_TRY(Exchange(channel, host, login, deadline).Run());
+  return {};
 }
 
 std::string OfferedMechanisms(Connection& connection, Moment deadline) {

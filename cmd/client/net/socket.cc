@@ -103,14 +103,16 @@ Status Socket::Await(short events, Moment deadline) const {
   }
 }
 
-Status Socket::StartTls(const TlsClient& tls, const std::string& host, Moment deadline) {
-  KRONIKA_ASSIGN(auto session, tls.NewSession(host));
+Status Socket::StartTls(const TlsClient& tls, const std::string& host, Moment deadline,
+                        bool is_local) {
+  KRONIKA_ASSIGN(auto session, tls.NewSession(host, !is_local));
   tls_ = std::make_unique<TlsChannel>(std::move(session), host, descriptor_);
   for (;;) {
     const auto done = tls_->Handshake();
     Status sent = WritePlain({tls_->TakeOutput()}, deadline);  // after a failure, the alert
     if (!done) return std::unexpected(done.error());
-    if (*done || !sent) return sent;
+    if (!sent) return sent;
+    if (*done) return is_local && tls.verifies_host_name() ? tls_->CheckNamesThisMachine() : sent;
     KRONIKA_TRY(Await(POLLIN, deadline));
   }
 }

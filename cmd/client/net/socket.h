@@ -31,8 +31,10 @@ class Socket {
   ~Socket();
 
   // Encrypts all that follows; the server's certificate must name `host`. kDenied: one side refuses
-  // the other, which with TLS 1.3 only the first Read() may tell. kIo, kTimedOut.
-  Status StartTls(const TlsClient& tls, const std::string& host, Moment deadline);
+  // the other, which with TLS 1.3 only the first Read() may tell. kIo, kTimedOut. If the server
+  // `is_local`, any name of this machine will do.
+  Status StartTls(const TlsClient& tls, const std::string& host, Moment deadline,
+                  bool is_local = false);
   // All of it. kIo: the other side went away; kTimedOut.
   Status Write(const Slices& slices, Moment deadline);
   // Exactly to.size() bytes. kIo, kTimedOut.

@@ -33,7 +33,8 @@ class TlsClient {
  public:
   // kInvalidArgument names the store and what is wrong with it.
   static Result<std::shared_ptr<const TlsClient>> Make(const TlsSettings& settings);
-  Result<TlsSession> NewSession(const std::string& host) const;
+  Result<TlsSession> NewSession(const std::string& host, bool check_host = true) const;
+  bool verifies_host_name() const { return verify_host_name_; }
 
  private:
   std::shared_ptr<const TlsContext> context_;
@@ -49,6 +50,9 @@ class TlsChannel {
 
   // False: call again when the socket can be read.
   Result<bool> Handshake();
+  // After the handshake: kDenied unless the certificate is valid for the host, or for another name
+  // of this machine.
+  Status CheckNamesThisMachine() const;
   // How many bytes came; 0: call again when the socket can be read.
   Result<std::size_t> Read(MutableBytes to);
   Status Write(Bytes from);

@@ -37,6 +37,7 @@ struct RegistryEndpoint {
   std::string ca_pem = {};                // empty: the system's CAs
   std::string certificate_pem = {};       // the client's chain, if it has one
   Secret key_pem = {};
+  bool requires_tls = false;  // the login is that of a Kafka connection with TLS
   // What errors tell the user to change.
   std::string url_setting = "--registry";
   std::string ca_setting = "schema.registry.ssl.truststore.location";

@@ -1,15 +1,15 @@
 #include "cmd/kronika/admin/admin_port.h"
 
 #include <fmt/format.h>
-#include <netdb.h>
-#include <sys/socket.h>
 
-#include <array>
+#include <utility>
 
+#include "base/net/host_addresses.h"
 #include "base/text/base64.h"
 #include "broker/admin/route.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/client/net/http_response.h"
+#include "cmd/client/net/sasl.h"
 #include "cmd/client/net/socket.h"
 
 namespace kronika::cmd {
@@ -17,55 +17,25 @@ namespace {
 
 constexpr std::size_t kBodyBytesMax = std::size_t{1} << 30;
 
-struct Channel {
-  client::Socket socket;
-  bool confidential = false;  // encrypted, or within this machine
+struct AdminTarget {
+  const HostPort& address;
+  const client::Security& security;
+  client::Moment deadline;
 };
 
-// `name` is getsockname or getpeername. Empty if the socket has none.
-std::string AddressOf(const client::Socket& socket, int (*name)(int, sockaddr*, socklen_t*)) {
-  sockaddr_storage storage{};
-  auto* address = reinterpret_cast<sockaddr*>(&storage);
-  socklen_t size = sizeof storage;
-  std::array<char, NI_MAXHOST> text{};
-  if (name(socket.descriptor(), address, &size) != 0 ||
-      ::getnameinfo(address, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0)
-    return "";
-  return text.data();
-}
-
-Result<Channel> ConnectPlain(const HostPort& admin, client::Moment deadline) {
-  KRONIKA_ASSIGN(auto socket, client::Socket::Connect(admin, deadline));
-  const HostPort peer{.host = AddressOf(socket, &::getpeername)};
-  const bool here =
-      !peer.host.empty() && (peer.loopback() || peer.host == AddressOf(socket, &::getsockname));
-  return Channel{.socket = std::move(socket), .confidential = here};
-}
-
-Result<Channel> Connect(const HostPort& admin, const client::Security& security,
-                        client::Moment deadline) {
-  auto channel = ConnectPlain(admin, deadline);
-  if (!channel || !security.tls) return channel;
-  const Status started = channel->socket.StartTls(*security.tls, admin.host, deadline);
-  if (started) return Channel{.socket = std::move(channel->socket), .confidential = true};
+Result<client::Socket> Connect(const AdminTarget& to) {
+  KRONIKA_ASSIGN(auto socket, client::Socket::Connect(to.address, to.deadline));
+  if (!to.security.tls) return socket;
+  const Status started =
+      socket.StartTls(*to.security.tls, to.address.host, to.deadline, to.address.loopback());
+  if (started) return socket;
   if (started.error().code != ErrorCode::kIo)
-    return Fail(started.error().code, started.error().text, admin.Describe());
-  // One file serves listeners with TLS and an admin port that is left on loopback without it.
-  auto plain = ConnectPlain(admin, deadline);
-  if (!plain || plain->confidential) return plain;
-  return Fail(
-      ErrorCode::kInvalidArgument,
-      "--command-config enables TLS, but this admin port does not use TLS; set `admin_tls: true` "
-      "in the broker's node configuration file, or run the command on the broker's host",
-      admin.Describe());
-}
-
-// A line of the header, or nothing.
-std::string Authorization(const client::Security& security, const Channel& channel) {
-  const auto& login = security.login;
-  if (!login || login->password.empty() || !channel.confidential) return "";
-  return "Authorization: Basic " + ToBase64((login->user + ":").append(login->password.Reveal())) +
-         "\r\n";
+    return Fail(started.error().code, started.error().text, to.address.Describe());
+  return Fail(ErrorCode::kInvalidArgument,
+              "--command-config requires TLS, but this port does not use TLS, so nothing was sent; "
+              "check the address. A broker serves TLS if one of its listeners does, or with "
+              "`admin_tls: true`; before 0.6.0 only with that key",
+              to.address.Describe());
 }
 
 Error ExplainReadFailure(Error error, const HostPort& admin, const client::Security& security) {
@@ -83,20 +53,99 @@ Error ExplainReadFailure(Error error, const HostPort& admin, const client::Secur
 }
 
 // HTTP/1.1, so that a proxy that does not know the length can send chunks.
-Result<client::HttpResponse> Exchange(const HostPort& admin, std::string_view request,
-                                      const client::Security& security,
-                                      const AdminContent& content) {
-  const client::Moment deadline = client::Now() + content.patience;
-  KRONIKA_ASSIGN(auto channel, Connect(admin, security, deadline));
+Result<client::HttpResponse> Exchange(const AdminTarget& to, std::string_view request,
+                                      std::string_view authorization, std::string_view body) {
+  KRONIKA_ASSIGN(auto socket, Connect(to));
+  const std::string login =
+      authorization.empty() ? "" : fmt::format("Authorization: {}\r\n", authorization);
   const std::string head = fmt::format(
       "{} HTTP/1.1\r\nHost: {}\r\nAccept: {}\r\nConnection: close\r\n{}"
       "Content-Length: {}\r\n\r\n",
-      request, admin.Describe(), broker::admin::kAcceptJson, Authorization(security, channel),
-      content.body.size());
-  KRONIKA_TRY(channel.socket.Write({Slice::CopyOf(head + std::string(content.body))}, deadline));
-  auto response = client::ReadHttpResponse(channel.socket, deadline, kBodyBytesMax);
+      request, to.address.Describe(), broker::admin::kAcceptJson, login, body.size());
+  KRONIKA_TRY(socket.Write({Slice::CopyOf(head + std::string(body))}, to.deadline));
+  auto response = client::ReadHttpResponse(socket, to.deadline, kBodyBytesMax);
   if (response) return response;
-  return std::unexpected(ExplainReadFailure(response.error(), admin, security));
+  return std::unexpected(ExplainReadFailure(response.error(), to.address, to.security));
+}
+
+// The client's side of broker/admin/sasl_logins.h.
+class AdminSaslLogin {
+ public:
+  explicit AdminSaslLogin(const AdminTarget& to) : to_(to) {}
+
+  Status Run() {
+    const client::Login& login = *to_.security.login;
+    std::string host = to_.address.host;
+    if (login.kerberos && to_.address.loopback()) {
+      // The principal has the name that clients use. A ticket for another machine's broker could
+      // be passed on to it.
+      KRONIKA_ASSIGN(const auto told, Send(""));
+      if (const std::string name(told.auth_bytes.text()); IsThisMachine(name)) host = name;
+    }
+    return client::LogIn([this](std::string_view message) { return Send(message); }, host, login,
+                         to_.deadline);
+  }
+  const std::string& authorization() const { return authorization_; }
+  // The port has refused a step, as opposed to a fault of the connection or of the broker's proof.
+  bool was_refused() const { return refused_; }
+
+ private:
+  Result<kafka::SaslAuthenticateResponse> Send(std::string_view message) {
+    KRONIKA_ASSIGN(
+        const auto response,
+        Exchange(to_, "POST /v1/login/" + to_.security.login->mechanism, authorization_, message));
+    const std::size_t end = response.body.find('\n');
+    const std::string line = Printable(response.body.substr(0, end));
+    kafka::SaslAuthenticateResponse out;
+    refused_ = response.status != 200 || end == std::string::npos;
+    if (!refused_) {
+      authorization_ = line.empty() ? "" : "Session " + line;
+      out.auth_bytes = Slice::CopyOf(std::string_view(response.body).substr(end + 1));
+      return out;
+    }
+    // A broker that knows the route never asks for another login on it.
+    if (response.headers.contains("www-authenticate")) {
+      return Fail(ErrorCode::kDenied,
+                  "brokers before 0.6.0 take only a password over TLS, or a certificate; use the "
+                  "command of the broker's release");
+    }
+    if (response.status != 401) return Fail(ErrorCode::kUnavailable, line);
+    out.error_code = kafka::KafkaError::kSaslAuthenticationFailed;
+    out.error_message = line;
+    return out;
+  }
+
+  const AdminTarget& to_;
+  std::string authorization_;
+  bool refused_ = false;
+};
+
+// Whether the Kafka listener would get the password as it is, or else get it under TLS.
+bool MaySendPassword(const client::Security& security) {
+  const client::Login& login = *security.login;
+  const bool is_delegation_token = !login.token_extensions.empty();
+  return !login.password.empty() && !is_delegation_token &&
+         (security.tls || login.mechanism == "PLAIN");
+}
+
+Result<client::HttpResponse> ExchangeAsUser(const AdminTarget& to, std::string_view request,
+                                            std::string_view body) {
+  const auto& login = to.security.login;
+  if (!login) return Exchange(to, request, "", body);
+  if (MaySendPassword(to.security)) {
+    const std::string pair = (login->user + ":").append(login->password.Reveal());
+    return Exchange(to, request, "Basic " + ToBase64(pair), body);
+  }
+  AdminSaslLogin sasl(to);
+  Status logged_in = sasl.Run();
+  if (logged_in) return Exchange(to, request, sasl.authorization(), body);
+  logged_in.error().where = to.address.Describe();
+  if (!sasl.was_refused()) return std::unexpected(logged_in.error());
+  // As with a wrong password, a port that demands no login still answers.
+  auto response = Exchange(to, request, "", body);
+  if (response && (response->status == 401 || response->status == 403))
+    return std::unexpected(logged_in.error());
+  return response;
 }
 
 // The text reports have no end marker, so one that is cut between two lines still parses. Brokers
@@ -115,7 +164,8 @@ Status CheckBodyIsComplete(const client::HttpResponse& response, const HostPort&
 
 Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request,
                                  const client::Security& security, const AdminContent& content) {
-  KRONIKA_ASSIGN(auto response, Exchange(admin, request, security, content));
+  const AdminTarget to{admin, security, client::Now() + content.patience};
+  KRONIKA_ASSIGN(auto response, ExchangeAsUser(to, request, content.body));
   if (response.status == 200) KRONIKA_TRY(CheckBodyIsComplete(response, admin));
   AdminAnswer out{.status = response.status, .body = std::move(response.body)};
   // The broker explains each error in plain text. A proxy sends nothing, or a web page.

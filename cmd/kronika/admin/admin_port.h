@@ -26,8 +26,8 @@ struct AdminContent {
 };
 
 // `request`: method and target, as "GET /livez". kInvalidArgument: no broker's admin port answers
-// there; kDenied: it refuses the login, or the right is missing. A password leaves this machine
-// only over TLS.
+// there; kDenied: it refuses the login, or the right is missing. With TLS in `security` nothing is
+// sent without it, and without TLS a password is sent only for the mechanism PLAIN.
 // The body of a 200 is complete. kCorruption: the response
 // is cut off or malformed, or nothing shows that it is complete.
 Result<AdminAnswer> AskAdminPort(const HostPort& admin, std::string_view request,

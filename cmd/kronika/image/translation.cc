@@ -161,7 +161,7 @@ void AddImageDefaults(Settings& settings, const Surroundings& surroundings, bool
   settings.SetDefault("kronika.admin_listener",
                       open ? admin : "127.0.0.1:" + admin.substr(admin.rfind(':') + 1));
   if (open) settings.SetDefault("kronika.console", "open");
-  settings.SetDefault("kronika.allow_insecure", "true");
+  settings.SetDefault("kronika.allow_insecure", "listeners");
   settings.SetDefault("kronika.shards", "0");
   const auto batch = options.topic_defaults.find("max.message.bytes");
   if (batch != options.topic_defaults.end() &&

@@ -35,11 +35,6 @@ bool NamesThisBroker(const std::string& host, const config::Options& options) {
                              [&](const auto& each) { return same(each.address.host); });
 }
 
-bool IsProxied(const broker::admin::HttpRequest& request) {
-  return request.Header("Forwarded") || request.Header("X-Forwarded-For") ||
-         request.Header("X-Real-IP") || request.Header("Via");
-}
-
 // Sec-Fetch-Site also holds behind a proxy that rewrites Host, but browsers send it only over TLS
 // and to loopback. Who sends neither header is no browser.
 bool IsFromAnotherSite(const broker::admin::HttpRequest& request) {
@@ -53,7 +48,7 @@ bool IsLoopback(const std::string& host) {
 }
 
 bool IsOnLoopback(const broker::admin::HttpRequest& request) {
-  return IsLoopback(request.caller.address) && !IsProxied(request);
+  return IsLoopback(request.caller.address) && !request.IsProxied();
 }
 
 // A port on one address may be on another network than the visitor. A host name is taken as open:
@@ -79,7 +74,7 @@ std::optional<std::string> WhyRefused(const broker::admin::HttpRequest& request,
     return "The console is disabled. Set `console: local` in the node configuration file to enable "
            "it.";
   if (options.console == config::ConsoleMode::kLocal &&
-      (!request.from_this_machine || IsProxied(request))) {
+      (!request.from_this_machine || request.IsProxied())) {
     HostPort admin = options.admin_listener;
     if (admin.wildcard()) admin.host = "127.0.0.1";
     return fmt::format(

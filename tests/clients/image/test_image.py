@@ -107,6 +107,17 @@ class Image(unittest.TestCase):
             stage.wait_until_healthy("kronika")
             self.assertEqual("hello\n", stage.containers["kronika"].execute(*words_behind("kronika", consume)).stdout)
 
+    def test_with_a_login_no_port_is_open_to_another_machine(self):
+        service = without_arguments()["kronika"]
+        keys = {"KRONIKA_LISTENERS": "SASL_PLAINTEXT://0.0.0.0:9092", "KRONIKA_ADVERTISED_LISTENERS": "SASL_PLAINTEXT://kronika:9092",
+                "KRONIKA_SCHEMA_REGISTRY_LISTENER": "0.0.0.0:8081"}
+        stage = self.compose({"kronika": service | {"environment": keys}, "stranger": {}})
+        stage.up("kronika")
+        wait_for(lambda: "listening for clients" in stage.containers["kronika"].output(), 60, "the broker serves")
+        stage.call("stranger", "curl", "-fs", "--noproxy", "*", "--retry", "30", "--retry-delay", "1", "http://kronika:9644/readyz/replicas")
+        walked = stage.call("stranger", sys.executable, ROOT / "tests/support/doors.py", "http://kronika:9644", "http://kronika:8081")
+        self.assertEqual([], json.loads(walked))
+
     def test_a_founding_that_is_killed_leaves_no_cluster_without_its_password(self):
         stage = self.compose(without_arguments())
         stage.volume("killer").write_text('#!/bin/sh\nkill -KILL "$PPID"\n')

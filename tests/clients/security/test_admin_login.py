@@ -109,7 +109,7 @@ class OnlySecureListeners(AdminTest):
 
     def test_every_route_with_every_right(self):
         table = re.findall(r'"(/\S*)",\s+Need::', (ROOT / "broker/admin/routes.h").read_text())
-        self.assertCountEqual(table, ["/livez", "/readyz", "/readyz/replicas", *ROUTES])
+        self.assertCountEqual(table, ["/livez", "/readyz", "/readyz/replicas", "/v1/login/*", *ROUTES])
         for right in ("none", *OPERATIONS[2:]):
             self.cluster.allow(f"User:CN={right}", *(("all", "topic", "*") if right == "none" else (right, "cluster")))
             connection = self.connect(right)

@@ -136,6 +136,8 @@ class Page(unittest.TestCase):
         cluster = Operator(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
         self.addCleanup(cluster.stop)
         shop = cluster.properties(cluster.login("shop", cluster.follow(new)))
+        self.assertEqual(401, cluster.console_topics()[0])
+        self.assertIn("orders", cluster.console_topics("admin", (cluster.home / "admin.password").read_text().strip())[1])
         cluster.follow(certificates)
         renewed = {broker: x509.load_pem_x509_certificate((cluster.home / f"renewed/broker-{broker + 1}/peer.pem").read_bytes())
                    for broker in range(BROKERS)}

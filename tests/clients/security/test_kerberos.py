@@ -127,6 +127,14 @@ class NamedPrincipal(KerberosTest):
 
 
 class Kerberos(KerberosTest):
+    def test_a_ticket_logs_in_at_the_admin_port(self):
+        def list_brokers():
+            return run([BINARY, "broker", "list", "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}", "--command-config",
+                        self.kdc.properties(f"sasl.jaas.config={self.kdc.jaas('Operator/host7')}")], check=False)
+        self.assertIn("User:operator is not authorized for DESCRIBE", list_brokers().stderr)
+        self.cluster.allow("User:operator", "describe", "cluster")
+        self.assertIn("serving", list_brokers().stdout)
+
     def test_commands_log_in_and_acls_go_by_the_mapped_name(self):
         self.produce(f"sasl.jaas.config={self.kdc.jaas(CLIENT)}")
         self.produce(f"sasl.kerberos.keytab={self.kdc.keytab(CLIENT)}", "sasl.mechanisms=GSSAPI", "security.protocol=SASL_SSL",

@@ -44,6 +44,7 @@ class GuardTest : public testing::Test {
                  .admitted =
                      [this](const HttpRequest& asked) {
                        authorized = asked.authorized;
+                       may_describe = asked.may_describe;
                        return HttpAnswer{.body = asked.caller.principal};
                      }},
                 options);
@@ -62,6 +63,7 @@ class GuardTest : public testing::Test {
   std::uint64_t Count(AuditEvent event) const { return audit.counts(event).events; }
 
   bool authorized = false;
+  bool may_describe = false;
   AsioLoop loop;
   CryptoPool crypto{loop};
   LogLines log{LogLevel::kInfo};
@@ -70,7 +72,9 @@ class GuardTest : public testing::Test {
   const std::string alice = Basic("alice:" + password);
   std::shared_ptr<metadata::Image> image = std::make_shared<metadata::Image>();
   KnownRights known{.image = image, .caught_up = true, .fresh = true};
-  GuardOptions options{.has_security = true, .super_users = {"User:CN=root"}};
+  const AnonymousAccess open_listener{.open_addresses = {"0.0.0.0"}};
+  GuardOptions options{
+      .has_security = true, .anonymous = open_listener, .super_users = {"User:CN=root"}};
   std::shared_ptr<const Login> login;
   HttpRequest request{.method = "GET",
                       .target = "/metrics",
@@ -86,7 +90,7 @@ TEST_F(GuardTest, OnlyTheTwoProbesNeedNoLogin) {
     request.target = route.path;
     const bool probe =
         route.path == "/livez" || route.path == "/readyz" || route.path == "/readyz/replicas";
-    EXPECT_EQ(Ask().status, probe ? 200 : 401) << route.path;
+    EXPECT_EQ(Ask().status, probe || route.path == "/v1/login/*" ? 200 : 401) << route.path;
     EXPECT_EQ(NeedOf(request), route.need) << "an earlier row hides " << route.path;
   }
 }
@@ -156,7 +160,7 @@ TEST_F(GuardTest, AnUnknownModeClosesOnlyABrokerWithSecuritySettings) {
   image->rights = RightsMode::kOff;
   known = {.image = image};
   EXPECT_EQ(Ask().status, 401);
-  options = {};
+  options = {.anonymous = open_listener};
   EXPECT_EQ(Ask(alice).body, "User:ANONYMOUS");
   EXPECT_EQ(Count(AuditEvent::kLoginFailed), 0u);
   image->rights = RightsMode::kEnforce;
@@ -176,6 +180,61 @@ TEST_F(GuardTest, OnlyEnforcedRightsAndSuperUsersAllowChangesFromOtherMachines) 
   EXPECT_TRUE(authorized);
   Ask();
   EXPECT_FALSE(authorized);
+}
+
+TEST_F(GuardTest, ACallerNeedsNoLoginOnlyWhereItReachesAListenerWithoutOne) {
+  image->rights = RightsMode::kOff;
+  request.own_address = "192.0.2.9";
+  options.anonymous = {.open_addresses = {"127.0.0.1", "10.0.0.9"},
+                       .has_listener_with_login = true};
+  EXPECT_EQ(Ask().status, 401);
+  EXPECT_EQ(Ask(alice).status, 200);
+  request.own_address = "10.0.0.9";
+  EXPECT_EQ(Ask().status, 200);
+  request.own_address = "192.0.2.9";
+  request.from_this_machine = true;
+  EXPECT_EQ(Ask().status, 200);
+  request.headers = {{"X-Forwarded-For", "203.0.113.7"}};
+  EXPECT_EQ(Ask().status, 401);
+  options.anonymous.has_listener_with_login = false;
+  EXPECT_EQ(Ask().status, 200);
+}
+
+TEST_F(GuardTest, AnExemptedPortGivesReportsButNoRecordsAndNoChanges) {
+  image->rights = RightsMode::kOff;
+  options.anonymous = {.exemption = AnonymousAccess::Exemption::kReports};
+  EXPECT_EQ(Ask().status, 200);
+  request.method = "POST";
+  for (const std::string_view target : {"/console/api/records", "/v1/balance/mode/off"}) {
+    request.target = target;
+    EXPECT_EQ(Ask().status, 401) << target;
+  }
+}
+
+TEST_F(GuardTest, OnlyThoseWhoMayDescribeTheClusterLearnAProbesReason) {
+  request.target = "/readyz";
+  EXPECT_EQ(Ask().status, 200);
+  EXPECT_FALSE(may_describe);
+  EXPECT_EQ(Ask(alice).status, 200);
+  EXPECT_TRUE(may_describe);
+  request.address = "192.0.2.2";
+  EXPECT_EQ(Ask(alice).status, 200);
+  EXPECT_FALSE(may_describe);
+}
+
+TEST_F(GuardTest, ACertificateThatNoListenerTakesIsALoginOnlyForSuperUsersOrUnderAcls) {
+  options.anonymous = {};
+  options.certificate_logins = CertificateLogins::kIfEnforced;
+  request.certificate_subject = "CN=bob";
+  EXPECT_EQ(Ask().status, 200);
+  image->rights = RightsMode::kReport;
+  EXPECT_EQ(Ask().status, 401);
+  image->rights = RightsMode::kEnforce;
+  options.certificate_logins = CertificateLogins::kNone;
+  EXPECT_EQ(Ask().status, 401);
+  login.reset();
+  request.certificate_subject = "CN=root";
+  EXPECT_EQ(Ask().status, 200);
 }
 
 TEST_F(GuardTest, RightsOfAnonymousAreNoLogin) {
