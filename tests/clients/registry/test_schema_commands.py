@@ -205,10 +205,10 @@ class Logins(SecuredTest):
         cls.port, cls.issuer = ports.free_port(), cls.enterClassContext(Provider(cls.folder))
         cls.cluster.settings |= {"schema_registry_listener": f"127.0.0.1:{cls.port}", "admin_tls": "true"} | cls.issuer.settings()
 
-    def list_subjects(self, properties):
+    def list_subjects(self, properties, scheme="https"):
         file = self.folder / "client.properties"
         file.write_text(properties)
-        return run([BINARY, "schema", "list", "--registry", f"https://127.0.0.1:{self.port}", "--command-config", file], check=False)
+        return run([BINARY, "schema", "list", "--registry", f"{scheme}://127.0.0.1:{self.port}", "--command-config", file], check=False)
 
     def test_passwords_tokens_and_certificates(self):
         trust = f"schema.registry.ssl.truststore.location={self.cluster.authority.certificate}\n"
@@ -221,6 +221,7 @@ class Logins(SecuredTest):
                       f"{kafka}basic.auth.credentials.source=SASL_INHERIT"):
             done = self.list_subjects(login)
             self.assertEqual(0, done.returncode, done.stderr)
+        self.assertIn("requires TLS", self.list_subjects(f"{kafka}basic.auth.credentials.source=SASL_INHERIT", "http").stderr)
         self.assertIn("basic.auth.user.info", self.list_subjects(kafka).stderr)
         self.assertIn("error 401", self.list_subjects(f"{trust}basic.auth.user.info=app:wrong").stderr)
         self.assertIn("schema.registry.ssl.truststore.location", self.list_subjects("").stderr)

@@ -239,6 +239,9 @@ class Tokens(SameAsKafka, SecuredTest):
                         f"sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required {options};\n")
         listed = run([BINARY, "topic", "list", "-b", self.cluster.addresses("SASL_PLAINTEXT"), "--command-config", file])
         self.assertIn(topic, listed.stdout)
+        at_admin_port = run([BINARY, "broker", "list", "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}", "--command-config", file],
+                            check=False)
+        self.assertIn("User:CN=alice is not authorized for DESCRIBE", at_admin_port.stderr)
 
     @long_form
     def test_java_logs_in_at_every_broker(self):
