@@ -11,6 +11,7 @@
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/access/lockout.h"
 #include "metadata/image/format_version.h"
+#include "metadata/image/mirror_lookup.h"
 #include "metadata/image/rights.h"
 #include "metadata/store/codec.h"
 
@@ -104,6 +105,17 @@ std::optional<Refusal> Check(const VerifierRemoved& change) {
   return CheckUser(change.user, change.mechanism);
 }
 
+// The link would add it again in its next round (safety rule M6).
+std::optional<Refusal> CheckNotMirrored(const Image& image, const Acl& acl) {
+  const Uuid* owner = image.mirrored_acls.Find(acl);
+  const MirrorLink* link = owner != nullptr ? FindMirrorLink(image, *owner) : nullptr;
+  if (link == nullptr || link->state == LinkState::kEnded) return std::nullopt;
+  return Refusal{RefusalCode::kPolicyViolation,
+                 fmt::format("mirror link {} copies {}, and would restore it: remove it at the "
+                             "link's source, or override an ALLOW rule with a DENY rule here",
+                             link->name, Describe(acl))};
+}
+
 class Planner {
  public:
   Planner(const Image& image, Records& records) : image_(image), records_(records) {}
@@ -127,6 +139,9 @@ class Planner {
     searched_ += filter.IsNarrow()
                      ? Neighbours({filter.type, filter.pattern, *filter.name, *filter.principal})
                      : image_.acls.size();
+    for (const Acl& acl : result.removed) {
+      if (auto mirrored = CheckNotMirrored(image_, acl)) return {.refusal = std::move(mirrored)};
+    }
     for (const Acl& acl : result.removed) {
       if (acls_.insert(acl).second) records_.emplace_back(AclRemoved{acl});
     }

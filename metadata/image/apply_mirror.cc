@@ -38,6 +38,8 @@ std::vector<Owned> OwnedBy(const PersistentMap<Owned, Uuid>& owners, const Uuid&
 Status ApplyRecord(Image& next, const MirrorLinkCreated& record) {
   if (next.format_version < kVersionOfMirrors) return Void("a record of a later metadata version");
   const MirrorLink& link = record.link;
+  if (link.narrows_acls() && next.format_version < kVersionOfAclScopes)
+    return Void("a record of a later metadata version");
   if (link.name.empty() || link.id.IsZero()) return Void("incomplete mirror link");
   if (FindMirrorLink(next, link.name) || FindMirrorLink(next, link.id))
     return Void("the mirror link's name or id is taken");

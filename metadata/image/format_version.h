@@ -129,6 +129,9 @@ inline constexpr std::uint32_t kVersionOfRecordLimits = 18;
 // A recovery records where it has continued each log (truncations.h).
 inline constexpr std::uint32_t kVersionOfTruncations = 18;
 
+// A mirror link can narrow the ACLs that it copies (mirror.h).
+inline constexpr std::uint32_t kVersionOfAclScopes = 18;
+
 // kUnsupported: this program does not know `version`, which the cluster runs.
 Status CheckFormatVersion(std::uint32_t version);
 

@@ -33,6 +33,15 @@ enum class LinkState : std::uint8_t {
   kEnded = 2,  // it copies nothing any more, and only watches for late records
 };
 
+// Which of the source's ACLs a link copies (safety rule M15). Earlier releases read it as a flag.
+enum class AclScope : std::uint8_t {
+  kNone = 0,
+  kAll = 1,  // unchanged, with user groups and topic policies: this cluster is a whole standby
+  // These two need kVersionOfAclScopes.
+  kMirrored = 2,      // narrowed to what the link mirrors
+  kMirroredBack = 3,  // the same after a reversal, so this cluster may have the original rules
+};
+
 struct MirrorLink {
   std::string name = {};
   Uuid id = {};                             // drawn by the controller
@@ -44,7 +53,7 @@ struct MirrorLink {
   std::uint64_t bytes_per_second = 0;    // for each broker; 0: unlimited
   std::int16_t replication_factor = -1;  // -1: this cluster's default
   bool copies_offsets = true;
-  bool copies_acls = true;
+  AclScope acls = AclScope::kAll;
   bool copies_quotas = true;
   LinkState state = LinkState::kActive;
   // Sorted names of topics whose mirror ended before the link did. It never copies them again.
@@ -54,10 +63,12 @@ struct MirrorLink {
   // From metadata version 17: the switch that may promote it, or has (site_switch.h); 0: none.
   std::uint64_t switch_attempt = 0;
   bool operator==(const MirrorLink&) const = default;
+  bool copies_acls() const { return acls != AclScope::kNone; }
+  bool narrows_acls() const { return acls > AclScope::kAll; }
   static void Fields(auto& io, auto& self) {
     io(self.name, self.id, self.bootstrap, self.source_cluster, self.profile, self.topics,
-       self.groups, self.bytes_per_second, self.replication_factor, self.copies_offsets,
-       self.copies_acls, self.copies_quotas, self.state, self.ended_topics);
+       self.groups, self.bytes_per_second, self.replication_factor, self.copies_offsets, self.acls,
+       self.copies_quotas, self.state, self.ended_topics);
   }
 };
 

@@ -55,7 +55,8 @@ void Put(wire::MirrorLinkCreated& out, const MirrorLinkCreated& record) {
   stored.set_bytes_per_second(link.bytes_per_second);
   stored.set_replication_factor(link.replication_factor);
   stored.set_copies_offsets(link.copies_offsets);
-  stored.set_copies_acls(link.copies_acls);
+  stored.set_copies_acls(link.copies_acls());
+  if (link.narrows_acls()) stored.set_narrowed_acls(std::to_underlying(link.acls));
   stored.set_copies_quotas(link.copies_quotas);
   stored.set_state(std::to_underlying(link.state));
   stored.set_switch_attempt(link.switch_attempt);
@@ -80,7 +81,10 @@ bool Take(const wire::MirrorLinkCreated& in, MirrorLinkCreated& record) {
   link.bytes_per_second = stored.bytes_per_second();
   link.replication_factor = static_cast<std::int16_t>(stored.replication_factor());
   link.copies_offsets = stored.copies_offsets();
-  link.copies_acls = stored.copies_acls();
+  link.acls = stored.copies_acls() ? AclScope::kAll : AclScope::kNone;
+  if (stored.narrowed_acls() != 0 &&
+      !TakeUpTo(stored.narrowed_acls(), AclScope::kMirroredBack, link.acls))
+    return false;
   link.copies_quotas = stored.copies_quotas();
   link.switch_attempt = stored.switch_attempt();
   link.ended_topics.assign(stored.ended_topics().begin(), stored.ended_topics().end());

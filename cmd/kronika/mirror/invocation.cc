@@ -54,8 +54,12 @@ Result<metadata::MirrorLink> ReadLinkSettings(const Arguments& arguments) {
       .topics = {arguments.List("--topic"), arguments.List("--exclude-topic")},
       .groups = {arguments.List("--group"), arguments.List("--exclude-group")},
       .copies_offsets = !arguments.Has("--no-offsets"),
-      .copies_acls = !arguments.Has("--no-acls"),
       .copies_quotas = !arguments.Has("--no-quotas")};
+  if (arguments.Has("--no-acls") && arguments.Has("--all-acls"))
+    return Fail(ErrorCode::kInvalidArgument, "--all-acls and --no-acls exclude each other");
+  if (!arguments.Has("--all-acls"))
+    link.acls =
+        arguments.Has("--no-acls") ? metadata::AclScope::kNone : metadata::AclScope::kMirrored;
   if (arguments.Has("--source-cluster-id") && link.source_cluster.empty())
     return Fail(ErrorCode::kInvalidArgument, "the value is empty", "--source-cluster-id");
   KRONIKA_ASSIGN(const auto addresses, ParseBrokers(arguments.Text("--source"), "--source"));

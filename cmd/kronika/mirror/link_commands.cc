@@ -28,6 +28,12 @@ CheckResponse CompareWithExisting(metadata::MirrorLink wanted,
   wanted.state = link.state;
   wanted.ended_topics = link.ended_topics;
   if (wanted.source_cluster.empty()) wanted.source_cluster = link.source_cluster;
+  // A script from before links had scopes repeats its command without --all-acls.
+  if (wanted.narrows_acls() && link.copies_acls()) {
+    if (!link.narrows_acls())
+      out.notes.emplace_back("the link keeps its scope: it copies all ACLs, as with --all-acls");
+    wanted.acls = link.acls;
+  }
   if (link.state == metadata::LinkState::kEnded) {
     out.refusals.push_back(fmt::format(
         "link {0} has ended; choose another name, or run `kronika mirror delete {0}`", link.name));
@@ -43,7 +49,7 @@ CheckResponse CompareWithExisting(metadata::MirrorLink wanted,
 }
 
 Result<CheckResponse> CheckNewLink(const Invocation& call, const metadata::MirrorLink& link) {
-  KRONIKA_ASSIGN(auto check, call.admin.Inspect(mirror::inspect::CheckRequest{.link = link}));
+  KRONIKA_ASSIGN(auto check, call.admin.Check({.link = link}));
   if (!check.missing_rights.empty())
     check.blockers.push_back("the source must grant " + FirstNames(check.missing_rights));
   for (const std::string& blocker : check.blockers) {

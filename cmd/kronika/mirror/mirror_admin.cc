@@ -77,6 +77,17 @@ Result<broker::MirrorReport> MirrorAdmin::CurrentReport(const std::string& name)
   return Report(name);
 }
 
+Result<mirror::inspect::CheckResponse> MirrorAdmin::Check(
+    const mirror::inspect::CheckRequest& request) const {
+  KRONIKA_ASSIGN(auto out, Inspect(request));
+  if (request.link.narrows_acls() && !out.knows_acl_scopes) {
+    out.refusals.push_back("the release of broker " + access_.address.Describe() +
+                           " cannot narrow a link's ACLs to what it mirrors; upgrade that cluster, "
+                           "or give a new link --no-acls, or --all-acls for a whole standby");
+  }
+  return out;
+}
+
 Result<broker::PromotionResponse> MirrorAdmin::Promote(
     const broker::PromotionRequest& request) const {
   return Decode<broker::PromotionResponse>(Send(

@@ -12,6 +12,7 @@
 #include "broker/rpc/payload_fields.h"
 #include "cmd/client/net/clock.h"
 #include "cmd/kronika/cluster/broker_target.h"
+#include "cmd/services/mirror/inspect_messages.h"
 #include "metadata/image/records.h"
 
 namespace kronika::cmd::mirrors {
@@ -38,6 +39,8 @@ class MirrorAdmin {
   Status Change(const metadata::Records& records) const;
   // As Report(), once this broker has had time to catch up with the controller. Needs ALTER.
   Result<broker::MirrorReport> CurrentReport(const std::string& name) const;
+  // Adds a refusal if the broker's release would not keep to the link's scope.
+  Result<mirror::inspect::CheckResponse> Check(const mirror::inspect::CheckRequest& request) const;
   Result<broker::PromotionResponse> Promote(const broker::PromotionRequest& request) const;
 
   template <class Request>

@@ -86,6 +86,9 @@ std::vector<Option> OptionsOfCreate() {
            .value = "N",
            .help = "Replicas of each mirrored partition; defaults to this cluster's default"},
           {.name = "--no-offsets", .help = "Do not copy group offsets"},
+          {.name = "--all-acls",
+           .help = "For a whole standby or migration: copy all ACLs, user groups and topic "
+                   "policies; by default ACLs are narrowed to what is mirrored"},
           {.name = "--no-acls", .help = "Do not copy ACLs"},
           {.name = "--no-quotas", .help = "Do not copy quotas"},
           {.name = "--force",

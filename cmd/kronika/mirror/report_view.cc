@@ -79,6 +79,8 @@ std::string LinkHeading(const MirrorLinkReport& report, std::int64_t now_ms) {
         "The first copy yields to this cluster's producers; to speed it up, raise the broker "
         "config mirror.first.copy.min.bytes.per.second.\n";
   }
+  if (link.copies_acls())
+    out += link.narrows_acls() ? "ACLs: those of what is mirrored\n" : "ACLs: all\n";
   if (!link.copies_offsets) return out;
   return out + fmt::format("Offsets: {}; age: {}\n", Plural(report.progress.groups, "group"),
                            SecondsText(OffsetsAgeMs(report, now_ms)));

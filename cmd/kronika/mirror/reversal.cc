@@ -15,9 +15,13 @@
 namespace kronika::cmd::mirrors {
 namespace {
 
+using mirror::control::DifferenceKind;
+using mirror::inspect::SentAcl;
+
 // These keep a request below the admin port's limit of 1 MiB.
 constexpr std::size_t kRequestTopicsMax = 500;
 constexpr std::size_t kRequestPartitionsMax = 10'000;
+constexpr std::size_t kRequestAclsMax = 100;
 
 Status ReadOldEnds(const MirrorAdmin& old, const broker::MirrorLinkReport& link,
                    ReversalFacts& facts) {
@@ -61,20 +65,58 @@ Result<Remainder> CompareForReversal(const MirrorAdmin& old, const ReversalPlan&
   } else {
     out.notes.emplace_back("the old source's release cannot compare the clusters");
   }
-  if (!adopts.value_or(false) && (plan.link.copies_acls || plan.link.copies_quotas)) {
+  if (!adopts.value_or(false) && (plan.link.copies_acls() || plan.link.copies_quotas)) {
     out.notes.emplace_back(
         "the old source is below metadata version 17, so the link will not remove or change the "
         "ACLs and quotas that it has now");
   }
   for (const auto& lines : {DescribeDifferences(out.differences, mirror::control::Effect::kBlocks),
+                            DescribeDifferences(out.differences, mirror::control::Effect::kLoses),
+                            DescribeDifferences(out.differences, mirror::control::Effect::kPending),
                             DescribeLastingDifferences(out.differences)})
     out.notes.insert(out.notes.end(), lines.begin(), lines.end());
   return out;
 }
 
+// Returns those of `grants` that the link has copied.
+Result<std::vector<SentAcl>> RevokeCopies(const MirrorAdmin& current, const Uuid& link,
+                                          std::span<const SentAcl> grants, bool dry_run) {
+  std::vector<SentAcl> out;
+  while (!grants.empty()) {
+    const auto asked = grants.first(std::min(grants.size(), kRequestAclsMax));
+    grants = grants.subspan(asked.size());
+    KRONIKA_ASSIGN(const auto found, current.Inspect(mirror::inspect::RevokeRequest{
+                                         link, {asked.begin(), asked.end()}, dry_run}));
+    out.insert(out.end(), found.begin(), found.end());
+  }
+  return out;
+}
+
+// The link back would otherwise bring them back to the cluster that has revoked them.
+Status FindRevokedCopies(const Invocation& call, const OldSource& old, Reversal& out) {
+  if (!out.deletes_link || !out.plan.link.copies_acls()) return {};
+  const auto grants = old.admin.Inspect(mirror::inspect::GrantsRequest{out.plan.link});
+  auto found = grants.and_then([&](const auto& lacking) {
+    return RevokeCopies(call.admin, out.facts.current.links.front().link.id, lacking, true);
+  });
+  if (!found && found.error().code == ErrorCode::kUnsupported) {
+    out.remainder.notes.emplace_back(
+        "one cluster's release cannot find the ACLs that the old source has revoked since the "
+        "link last copied them; remove those in the cluster that took over");
+    return {};
+  }
+  KRONIKA_ASSIGN(out.revoked, std::move(found));
+  mirror::control::Differences named;
+  for (const SentAcl& each : out.revoked)
+    named.push_back({DifferenceKind::kRevokedHere, mirror::control::AclText(each.acl)});
+  std::ranges::move(DescribeDifferences(named, mirror::control::Effect::kPending),
+                    std::back_inserter(out.remainder.notes));
+  std::ranges::move(named, std::back_inserter(out.remainder.differences));
+  return {};
+}
+
 Status CheckWayBack(const MirrorAdmin& old, const metadata::MirrorLink& link) {
-  KRONIKA_ASSIGN(auto check,
-                 old.Inspect(mirror::inspect::CheckRequest{.link = link, .access_only = true}));
+  KRONIKA_ASSIGN(auto check, old.Check({.link = link, .access_only = true}));
   if (!check.missing_rights.empty())
     check.refusals.push_back("the new source must grant " + FirstNames(check.missing_rights));
   if (check.refusals.empty()) return {};
@@ -180,6 +222,7 @@ Result<Reversal> PrepareReversal(const Invocation& call, const OldSource& old) {
   if (!out.changes_old) return out;
   KRONIKA_TRY(CheckWayBack(old.admin, out.plan.link));
   KRONIKA_ASSIGN(out.remainder, CompareForReversal(old.admin, out.plan));
+  KRONIKA_TRY(FindRevokedCopies(call, old, out));
   return out;
 }
 
@@ -201,19 +244,30 @@ Result<ReversalPlan> RehearseReversal(const Invocation& call, const OldSource& o
   return plan;
 }
 
-std::string ReversalWarning(const ReversalFacts& facts, const ReversalPlan& plan) {
-  std::string out = fmt::format("cluster {} will refuse producers of {}", facts.old.cluster,
-                                Plural(plan.continued.size() + plan.copied_anew.size(), "topic"));
+std::string ReversalWarning(const Reversal& reversal) {
+  const ReversalPlan& plan = reversal.plan;
+  std::string out =
+      fmt::format("cluster {} will refuse producers of {}", reversal.facts.old.cluster,
+                  Plural(plan.continued.size() + plan.copied_anew.size(), "topic"));
   std::vector<std::string> names;
   for (const auto& keep : plan.kept) names.push_back(keep.new_name);
-  if (names.empty()) return out;
-  return out +
-         "; those that differ from their copy are copied again, and their present records are kept "
-         "as " +
-         FirstNames(names);
+  if (!names.empty()) {
+    out +=
+        "; those that differ from their copy are copied again, and their present records are "
+        "kept as " +
+        FirstNames(names);
+  }
+  for (const std::string& line :
+       DescribeDifferences(reversal.remainder.differences, mirror::control::Effect::kPending))
+    out += "; " + Printable(line);
+  return out;
 }
 
 Status Reverse(const Invocation& call, const OldSource& old, const Reversal& reversal) {
+  if (!reversal.revoked.empty()) {
+    KRONIKA_TRY(RevokeCopies(call.admin, reversal.facts.current.links.front().link.id,
+                             reversal.revoked, /*dry_run=*/false));
+  }
   if (reversal.changes_old) KRONIKA_TRY(CarryOutReversal(old.admin, reversal.plan));
   if (!reversal.deletes_link) return {};
   return call.admin.Change(
@@ -241,8 +295,7 @@ Result<int> ReverseLink(const Invocation& call) {
   if (!old) return UsageError(old.error());
   KRONIKA_ASSIGN(const auto reversal, PrepareReversal(call, *old));
   if (!call.dry_run) {
-    if (reversal.changes_old &&
-        !WarnAndAsk(ReversalWarning(reversal.facts, reversal.plan), call.arguments.Has("--yes")))
+    if (reversal.changes_old && !WarnAndAsk(ReversalWarning(reversal), call.arguments.Has("--yes")))
       return Fail(ErrorCode::kInvalidArgument, "nothing was changed");
     if (const Status done = Reverse(call, *old, reversal); !done)
       return Fail(done.error().code,

@@ -28,6 +28,8 @@ struct Reversal {
   ReversalFacts facts;
   ReversalPlan plan = {};
   Remainder remainder = {};
+  // The forward link's copies of grants that the old source has revoked since.
+  std::vector<mirror::inspect::SentAcl> revoked = {};
   bool changes_old = false;
   bool deletes_link = false;
 };
@@ -41,7 +43,7 @@ Result<Reversal> PrepareReversal(const Invocation& call, const OldSource& old);
 // The plan that would follow a promotion of the whole link, if its source took no more writes.
 // Changes nothing.
 Result<ReversalPlan> RehearseReversal(const Invocation& call, const OldSource& old);
-std::string ReversalWarning(const ReversalFacts& facts, const ReversalPlan& plan);
+std::string ReversalWarning(const Reversal& reversal);
 Status Reverse(const Invocation& call, const OldSource& old, const Reversal& reversal);
 
 // Adds `continued`, `copied_anew` and `differences`.

@@ -177,7 +177,8 @@ metadata::MirrorLink NewLinkBack(const ReversalFacts& facts,
   link.copies_offsets = forward.link.copies_offsets;
   // Links in both directions would bring back each other's removed ACLs and quotas.
   const bool ended = forward.link.state == metadata::LinkState::kEnded;
-  link.copies_acls = ended && forward.link.copies_acls;
+  link.acls = forward.link.narrows_acls() ? metadata::AclScope::kMirroredBack : forward.link.acls;
+  if (!ended) link.acls = metadata::AclScope::kNone;
   link.copies_quotas = ended && forward.link.copies_quotas;
   const auto pattern = [](const std::vector<std::string>& literals) {
     return absl::StrReplaceAll(fmt::format("{}", fmt::join(literals, "|")), {{".", "\\."}});
@@ -226,6 +227,9 @@ mirror::control::Differences KeepRemaining(const ReversalPlan& plan,
     if (each.kind == mirror::control::DifferenceKind::kNameTaken)
       return std::ranges::binary_search(plan.continued, each.subject) ||
              plan.copied_anew.contains(each.subject);
+    if (each.kind == mirror::control::DifferenceKind::kRevokedAtSource ||
+        each.kind == mirror::control::DifferenceKind::kRightReturns)
+      return false;
     return EffectOf(each.kind) != Effect::kStays && EffectOf(each.kind) != Effect::kLeftOut;
   });
   return differences;

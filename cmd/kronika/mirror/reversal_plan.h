@@ -51,7 +51,8 @@ std::vector<broker::LateRecords> FindPossibleMarkers(const ReversalFacts& facts)
 
 Result<ReversalPlan> PlanReversal(const ReversalFacts& facts);
 
-// Of the differences between the clusters, those that the plan and the link back do not remove.
+// Of the differences between the clusters, those that the plan and the link back do not remove, and
+// the ACLs that they do.
 mirror::control::Differences KeepRemaining(const ReversalPlan& plan,
                                            mirror::control::Differences differences);
 

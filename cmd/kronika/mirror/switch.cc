@@ -276,7 +276,7 @@ class PlannedSwitch {
     KRONIKA_ASSIGN(const auto reversal, PrepareReversal(call_, old_));
     // After a failover, the old source may have records that were never copied.
     if (!has_promoted_ && !reversal.plan.kept.empty() &&
-        !WarnAndAsk(ReversalWarning(reversal.facts, reversal.plan), call_.arguments.Has("--yes")))
+        !WarnAndAsk(ReversalWarning(reversal), call_.arguments.Has("--yes")))
       return Fail(ErrorCode::kInvalidArgument, "the link was not reversed");
     KRONIKA_TRY(Reverse(call_, old_, reversal));
     out_.plan = reversal.plan;

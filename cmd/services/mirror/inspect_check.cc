@@ -6,17 +6,21 @@
 #include <map>
 #include <utility>
 
+#include "base/plural.h"
 #include "base/text/name_list.h"
 #include "base/text/parse_number.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/consumer_groups.h"
 #include "cmd/services/backup/migration/carried_configs.h"
+#include "cmd/services/backup/migration/copy_check.h"
 #include "cmd/services/backup/migration/source_check.h"
 #include "cmd/services/backup/survey.h"
+#include "cmd/services/mirror/control/source_acls.h"
 #include "cmd/services/mirror/control/topic_relation.h"
 #include "cmd/services/mirror/inspect_jobs.h"
 #include "cmd/services/mirror/source_profile.h"
 #include "metadata/configs/schemas_topic.h"
+#include "metadata/controller/mirrors/mirror_changes.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/mirror_lookup.h"
 #include "proto/kafka/describe_cluster.h"
@@ -97,7 +101,7 @@ Status CheckClusterRights(client::Cluster& source, const metadata::MirrorLink& l
   KRONIKA_ASSIGN(const auto response, source.CallAny(request));
   const std::int32_t authorized = response.cluster_authorized_operations;
   if (LacksOperation(authorized, metadata::Operation::kDescribe)) {
-    if (link.copies_acls) out.missing_rights.emplace_back("DESCRIBE on the cluster");
+    if (link.copies_acls()) out.missing_rights.emplace_back("DESCRIBE on the cluster");
     if (link.copies_offsets) {
       out.notes.emplace_back(
           "without DESCRIBE on the source cluster, groups that the link may not describe are "
@@ -184,16 +188,50 @@ void NoteShortTombstoneRetention(const std::vector<backup::StoredTopic>& topics,
       FirstNames(names), copy_ms));
 }
 
-Status CheckCompatibility(client::Cluster& source, const metadata::Image& image,
-                          const metadata::MirrorLink& link, const std::vector<std::string>& topics,
+// Returns the ACLs that the link would copy now.
+Result<client::Acls> CheckAcls(control::Session& session, const metadata::Image& image,
+                               CheckResponse& out) {
+  if (!session.link.copies_acls()) return {};
+  auto read = control::ReadSourceAcls(session, image);
+  if (client::IsDenied(read)) return {};  // the missing permission is named
+  KRONIKA_ASSIGN(auto acls, std::move(read));
+  if (!acls) return {};
+  client::Acls added = acls->wanted;
+  std::erase_if(added, [&](const auto& acl) { return image.acls.Contains(acl); });
+  if (image.rights == metadata::RightsMode::kOff && !added.empty() &&
+      !backup::OnlyOfFirstAdministrator(added)) {
+    out.refusals.push_back(fmt::format(
+        "the link would copy {} into cluster {}, whose rights mode is off, so they would have no "
+        "effect; run `kronika rights report` or `kronika rights enforce` there first{}",
+        Plural(added.size(), "ACL"), image.cluster.ToString(),
+        session.link.state == metadata::LinkState::kActive ? ", or pass --no-acls" : ""));
+  }
+  control::Differences narrowed;
+  for (const metadata::Acl& acl : acls->narrowed) {
+    if (!image.acls.Contains(acl))
+      narrowed.push_back({control::DifferenceKind::kAclNarrowed, control::AclText(acl)});
+  }
+  for (const std::string& line : control::DescribeLastingDifferences(narrowed))
+    out.notes.push_back(line + ", or pass --all-acls for a whole standby");
+  if (auto topics = control::FindLocalTopicsReached(image, session.link, added); !topics.empty()) {
+    out.notes.push_back("the source's ACLs will also apply to this cluster's own topics " +
+                        FirstNames(std::move(topics)));
+  }
+  return std::move(acls->wanted);
+}
+
+Status CheckCompatibility(control::Session& session, const metadata::Image& image,
+                          const std::vector<std::string>& topics, client::Acls acls,
                           CheckResponse& out) {
+  client::Cluster& source = session.source;
+  const metadata::MirrorLink& link = session.link;
   WarningsAsNotes watcher(out.notes);
   // To SurveySource(), no topics means all.
   KRONIKA_ASSIGN(auto facts, topics.empty() ? backup::ReadSourceFacts(source, {}, watcher)
                                             : backup::SurveySource(source, topics, watcher));
   NoteShortTombstoneRetention(facts.contents.topics, EstimateFirstCopyMs(facts, image, link), out);
   backup::Settings& settings = facts.contents.settings;
-  if (!link.copies_acls) settings.acls.clear();
+  settings.acls = std::move(acls);
   if (!link.copies_quotas) settings.quotas.clear();
   // Unlike a restore, a link copies neither the authorization mode nor replication factors.
   settings.configs.clear();
@@ -253,6 +291,7 @@ Result<CheckResponse> RunJob(const JobContext& context, const CheckRequest& requ
   metadata::MirrorLink link = request.link;
   // The controller checks these two as well, but a dry run does not reach it.
   KRONIKA_TRY(metadata::NeedsFormatVersion(*context.image, metadata::kVersionOfMirrors));
+  KRONIKA_TRY(metadata::CheckAclScope(*context.image, link));
   if (link.replication_factor > std::ssize(context.image->ExpectedBrokers()))
     return Fail(ErrorCode::kInvalidArgument, "--replication-factor exceeds the number of brokers");
   KRONIKA_ASSIGN(auto options, SourceOptions(context.profiles_dir, link));
@@ -264,7 +303,7 @@ Result<CheckResponse> RunJob(const JobContext& context, const CheckRequest& requ
                                             "--source and --source-profile",
                                             info.error().Describe()));
   }
-  CheckResponse out{.source_cluster = info->cluster_id};
+  CheckResponse out{.source_cluster = info->cluster_id, .knows_acl_scopes = true};
   if (out.source_cluster == context.image->cluster.ToString()) {
     out.refusals.emplace_back(
         "the source has this cluster's id, and a cluster cannot mirror itself; check --source");
@@ -280,9 +319,15 @@ Result<CheckResponse> RunJob(const JobContext& context, const CheckRequest& requ
   if (const Status read = link.copies_offsets ? CheckGroupRights(source, link, out) : Status();
       !read)
     out.notes.push_back("permissions on groups were not checked: " + read.error().Describe());
+  client::Cluster local(context.own);
+  control::Session session{link, source, local, *context.target};
+  KRONIKA_ASSIGN(auto acls, CheckAcls(session, *context.image, out));
   if (request.access_only) return out;
-  out.refusals = FindNameConflicts(*context.image, link, out.topics);
-  if (const Status read = CheckCompatibility(source, *context.image, link, readable, out); !read)
+  std::ranges::move(FindNameConflicts(*context.image, link, out.topics),
+                    std::back_inserter(out.refusals));
+  if (const Status read =
+          CheckCompatibility(session, *context.image, readable, std::move(acls), out);
+      !read)
     out.blockers.push_back("the migration check failed: " + read.error().Describe());
   return out;
 }

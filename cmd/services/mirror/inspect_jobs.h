@@ -34,6 +34,8 @@ Result<bool> RunJob(const JobContext& context, const KeepRequest& request);
 Result<MarkersRequest::Response> RunJob(const JobContext& context, const MarkersRequest& request);
 Result<CompareResponse> RunJob(const JobContext& context, const CompareRequest& request);
 Result<bool> RunJob(const JobContext& context, const AdoptRequest& request);
+Result<GrantsRequest::Response> RunJob(const JobContext& context, const GrantsRequest& request);
+Result<RevokeRequest::Response> RunJob(const JobContext& context, const RevokeRequest& request);
 Result<DoubtsResponse> RunJob(const JobContext& context, const DoubtsRequest& request);
 Result<Site> RunJob(const JobContext& context, const SiteRequest& request);
 Result<LinkClients> RunJob(const JobContext& context, const ClientsRequest& request);

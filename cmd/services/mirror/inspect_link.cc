@@ -1,5 +1,5 @@
-// The jobs that read a link's source as its rounds do: a comparison, and the adoption of ACLs and
-// quotas; see inspect_jobs.h.
+// The jobs that read a link's source as its rounds do: a comparison, and what a reversal does
+// with ACLs and quotas; see inspect_jobs.h.
 #include "cmd/services/mirror/control/comparison_reads.h"
 #include "cmd/services/mirror/inspect_jobs.h"
 #include "cmd/services/mirror/source_profile.h"
@@ -39,6 +39,32 @@ Result<bool> RunJob(const JobContext& context, const AdoptRequest& request) {
   control::Session session{*link, source, local, *context.target};
   KRONIKA_TRY(control::AdoptSettings(session, context.caller));
   return true;
+}
+
+Result<GrantsRequest::Response> RunJob(const JobContext& context, const GrantsRequest& request) {
+  KRONIKA_ASSIGN(auto options, SourceOptions(context.profiles_dir, request.link));
+  client::Cluster source(std::move(options));
+  client::Cluster local(context.own);
+  control::Session session{request.link, source, local, *context.target};
+  KRONIKA_ASSIGN(const auto read, control::ReadSourceAcls(session, *context.image));
+  GrantsRequest::Response out;
+  if (!read) return out;
+  for (const metadata::Acl& acl : control::FindGrantsOnlyAtSource(*context.image, read->wanted))
+    out.push_back({acl});
+  return out;
+}
+
+Result<RevokeRequest::Response> RunJob(const JobContext& context, const RevokeRequest& request) {
+  RevokeRequest::Response out;
+  metadata::Records records;
+  for (const SentAcl& each : request.grants) {
+    if (!LinkOwns(*context.image, request.link, each.acl)) continue;
+    out.push_back(each);
+    records.emplace_back(metadata::MirrorAclSet{request.link, each.acl, false});
+  }
+  if (!request.dry_run && !records.empty())
+    KRONIKA_TRY(context.target->Change(context.caller, records));
+  return out;
 }
 
 }  // namespace kronika::mirror::inspect

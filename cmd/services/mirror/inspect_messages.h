@@ -24,9 +24,11 @@ struct CheckResponse {
   std::vector<std::string> missing_rights = {};
   std::vector<std::string> blockers = {};
   std::vector<std::string> notes = {};
+  bool knows_acl_scopes = false;  // an earlier release would copy all ACLs for any scope
   static void Fields(auto& io, auto& self) {
     io(self.source_cluster, self.topics, self.refusals, self.missing_rights, self.blockers,
        self.notes);
+    if (io.HasMore()) io(self.knows_acl_scopes);
     io.IgnoreRest();
   }
 };
@@ -217,8 +219,8 @@ struct DoubtsRequest {
   }
 };
 
-// Makes a link the owner of the ACLs and quotas that both clusters have. Brokers before 0.5.0 lack
-// this route.
+// Makes a link the owner of this cluster's ACLs and quotas, as control::AdoptSettings() does.
+// Brokers before 0.5.0 lack this route.
 struct AdoptRequest {
   using Response = bool;  // false: the metadata version is too low
   static constexpr std::string_view kPath = "/v1/mirror/inspect/adopt";
@@ -226,6 +228,39 @@ struct AdoptRequest {
   bool dry_run = false;  // only checks the metadata version
   static void Fields(auto& io, auto& self) {
     io(self.link, self.dry_run);
+    io.IgnoreRest();
+  }
+};
+
+struct SentAcl {
+  metadata::Acl acl = {};
+  static void Fields(auto& io, auto& self) {
+    io(self.acl.type, self.acl.pattern, self.acl.name, self.acl.principal, self.acl.host,
+       self.acl.operation, self.acl.permission);
+  }
+};
+
+// Asks which grants a link that reverses another would add to this cluster. Earlier releases lack
+// this route, and the next.
+struct GrantsRequest {
+  using Response = std::vector<SentAcl>;
+  static constexpr std::string_view kPath = "/v1/mirror/inspect/grants";
+  metadata::MirrorLink link = {};  // with a zero id, it does not exist yet
+  static void Fields(auto& io, auto& self) {
+    io(self.link);
+    io.IgnoreRest();
+  }
+};
+
+// Removes those of these grants that an ended link has copied, and responds with them.
+struct RevokeRequest {
+  using Response = std::vector<SentAcl>;
+  static constexpr std::string_view kPath = "/v1/mirror/inspect/revoke";
+  Uuid link = {};
+  std::vector<SentAcl> grants = {};
+  bool dry_run = false;
+  static void Fields(auto& io, auto& self) {
+    io(self.link, self.grants, self.dry_run);
     io.IgnoreRest();
   }
 };

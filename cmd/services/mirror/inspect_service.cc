@@ -101,6 +101,8 @@ std::optional<broker::admin::HttpAnswer> InspectService::Answer(
   if (path == inspect::MarkersRequest::kPath) return StartJob<inspect::MarkersRequest>(request);
   if (path == inspect::CompareRequest::kPath) return StartJob<inspect::CompareRequest>(request);
   if (path == inspect::AdoptRequest::kPath) return StartJob<inspect::AdoptRequest>(request);
+  if (path == inspect::GrantsRequest::kPath) return StartJob<inspect::GrantsRequest>(request);
+  if (path == inspect::RevokeRequest::kPath) return StartJob<inspect::RevokeRequest>(request);
   if (path == inspect::DoubtsRequest::kPath) return StartJob<inspect::DoubtsRequest>(request);
   if (path == inspect::SiteRequest::kPath) return StartJob<inspect::SiteRequest>(request);
   if (path == inspect::ClientsRequest::kPath) return StartJob<inspect::ClientsRequest>(request);

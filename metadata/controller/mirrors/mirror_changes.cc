@@ -46,7 +46,7 @@ Status CheckLinkSettings(const Image& image, const MirrorLink& link) {
   if (link.state == LinkState::kEnded) return Refused("a new mirror link must be active or paused");
   KRONIKA_TRY(CompileMirrorFilter(link.topics));
   KRONIKA_TRY(CompileMirrorFilter(link.groups));
-  return {};
+  return CheckAclScope(image, link);
 }
 
 bool SameLinkSettings(const MirrorLink& known, MirrorLink wanted) {
@@ -237,7 +237,25 @@ std::optional<Record> RemovalBeforeAdoption(const Image& image, const Record& re
   return std::nullopt;
 }
 
+// No record of an ended link applies, so a grant that it takes back becomes a plain removal.
+std::optional<Record> RevocationByEndedLink(const Image& image, const Record& record) {
+  const auto* set = std::get_if<MirrorAclSet>(&record);
+  if (set == nullptr || set->present || set->acl.permission != Permission::kAllow ||
+      !LinkOwns(image, set->link, set->acl) || IsOwnedByARunningLink(image, &set->link))
+    return std::nullopt;
+  return AclRemoved{set->acl};
+}
+
 }  // namespace
+
+Status CheckAclScope(const Image& image, const MirrorLink& link) {
+  const Status known = NeedsFormatVersion(image, kVersionOfAclScopes);
+  if (known || !link.narrows_acls()) return {};
+  return Fail(ErrorCode::kUnsupported,
+              fmt::format("cannot narrow the link's ACLs to what it mirrors: {}; a new link can "
+                          "instead have --no-acls, or --all-acls for a whole standby",
+                          known.error().text));
+}
 
 bool IsOwnedByARunningLink(const Image& image, const Uuid* owner) {
   const MirrorLink* link = owner != nullptr ? FindMirrorLink(image, *owner) : nullptr;
@@ -251,6 +269,11 @@ Result<Records> ChangeMirrors(const ControllerView& view, Records wanted) {
   ImagePtr image = WithApplied(view.image, view.image.applied + 1);
   Records out;
   for (Record& record : wanted) {
+    if (auto removal = RevocationByEndedLink(*image, record)) {
+      KRONIKA_ASSIGN(image, Apply(*image, image->applied, {*removal}));
+      out.push_back(std::move(*removal));
+      continue;
+    }
     if (auto removal = RemovalBeforeAdoption(*image, record)) {
       KRONIKA_ASSIGN(image, Apply(*image, image->applied, {*removal}));
       out.push_back(std::move(*removal));

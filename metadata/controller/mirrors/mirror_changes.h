@@ -32,9 +32,13 @@ bool HasUsedTopicId(const Image& image, const Uuid& id);
 // Whether `owner`, which may be null, is a link that has not ended.
 bool IsOwnedByARunningLink(const Image& image, const Uuid* owner);
 
+// kUnsupported: the metadata version cannot store the link's scope.
+Status CheckAclScope(const Image& image, const MirrorLink& link);
+
 // Returns those of `wanted` that change something, each judged after the ones before it. The caller
 // has drawn a new link's id and the number of producer ids to skip. A link adopts an ACL or a quota
-// by setting it to what it is already, unless a running link owns it (safety rule M6).
+// by setting it to what it is already, unless a running link owns it (safety rule M6). An ended one
+// can only take back an ALLOW rule or a membership.
 Result<Records> ChangeMirrors(const ControllerView& view, Records wanted);
 
 struct TopicToFollow {

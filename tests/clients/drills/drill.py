@@ -112,10 +112,11 @@ class Drill:
     def set_up(self):
         for site in (self.active, self.standby):
             site.start()
+            site.command("rights", "report")
         for topic in sorted(BUSY_TOPICS):
             create_topic(self.active, topic, PARTITIONS)
         self.changes.set_up(self.active)
-        self.operator.must(self.standby, "create", "--source", self.active.bootstrap)
+        self.operator.must(self.standby, "create", "--source", self.active.bootstrap, "--all-acls")
         self.workload.move_to(self.active)
         self.workload.await_progress()
         for group in GROUPS[:2]:

@@ -67,6 +67,7 @@ END_NO_RECORDS = {
         /v1/check/digest /v1/balance/mode/* /v1/balance/release /v1/recovery/survey
         /v1/recovery/hold/* /v1/mirror/inspect/*
         /v1/mirror/inspect/adopt /v1/mirror/inspect/check /v1/mirror/inspect/clients /v1/mirror/inspect/compare
+        /v1/mirror/inspect/grants /v1/mirror/inspect/revoke
         /v1/mirror/inspect/doubts /v1/mirror/inspect/ends /v1/mirror/inspect/markers /v1/mirror/inspect/site /v1/mirror/inspect/verify"""),
     *entries("console", "create-topic add-partitions undelete-topic reset-offsets delete-group add-acl remove-acl set-quota set-policy"),
     *entries("command", """acl add, acl explain, acl list, acl remove, user-group add, user-group list, user-group remove,

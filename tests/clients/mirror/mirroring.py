@@ -209,13 +209,19 @@ class MirrorTest(ClusterTest):
             self.source.start()
             self.wait(raised, "the restart has raised the leader epochs")
 
+    def allow_acls(self):
+        """Lets the Kronika clusters store ACLs. They deny nothing."""
+        for cluster in (self.source, self.cluster):
+            if isinstance(cluster, Kronika):
+                cluster.command("rights", "report")
+
     def create_link(self, *options):
         return self.link("create", "--source", self.source.bootstrap, *self.selection, *options)
 
-    def mirrored_topic(self):
+    def mirrored_topic(self, *options):
         """Creates the link, and a topic whose ten records it has copied."""
         topic = self.source_topic("orders", records=10)
-        self.create_link()
+        self.create_link(*options)
         self.link.await_copy(self.source, topic)
         return topic
 

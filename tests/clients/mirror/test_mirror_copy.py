@@ -107,8 +107,10 @@ class CopyCases:
     def test_configs_offsets_acls_and_quotas_are_followed(self):
         def listed(kind):
             return self.cluster.command(kind, "list", "--format=json").stdout
+        self.allow_acls()
         topic, group = self.mirrored_topic(), f"{self.name}-billing"
-        acl = ("--user=copied-user", "--topic=elsewhere", "--operation=read", "--force")
+        # An ACL on the topic itself would end Kafka's "allow everyone" there.
+        acl = ("--user=copied-user", f"--transactional-id={self.name}-payments", "--operation=write", "--deny", "--force")
         self.cluster.command("acl", "add", "--user=local-user", *acl[1:])
         self.source.command("acl", "add", *acl)
         self.source.command("quota", "set", "--client-id=copied-client", "producer_byte_rate=123456")

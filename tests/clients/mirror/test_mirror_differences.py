@@ -36,28 +36,37 @@ class Reversal(DifferencesTest):
     def reverse(self, *options):
         return self.link("reverse", "--old-admin", admin_of(self.source), "--source", self.cluster.bootstrap, "--yes", *options)
 
-    def test_shared_acls_and_quotas_are_adopted_and_others_named(self):
-        def acl(cluster, verb, user):
-            cluster.command("acl", verb, f"--user={user}", "--topic=elsewhere", "--operation=read", "--force")
+    def test_a_whole_standby_adopts_acls_and_quotas_and_regains_no_revoked_right(self):
+        def acl(cluster, verb, user, *options):
+            cluster.command("acl", verb, f"--user={user}", "--topic=elsewhere", "--operation=read", "--force", *options)
 
-        def listed(noun):
-            return self.source.command(noun, "list").stdout
-        for user in ("leaver", "revoked-meanwhile"):
+        def listed(noun, cluster=self.source):
+            return cluster.command(noun, "list").stdout
+        self.allow_acls()
+        for user in ("leaver", "revoked-in-west", "revoked-in-east"):
             acl(self.source, "add", user)
         self.source.command("quota", "set", "--client-id=shared", "producer_byte_rate=1111")
-        self.mirrored_topic()
+        self.mirrored_topic("--all-acls")
         self.link("promote", QUICK)
-        acl(self.cluster, "remove", "revoked-meanwhile")
+        acl(self.cluster, "remove", "revoked-in-west")
+        acl(self.cluster, "add", "newcomer")
+        acl(self.source, "remove", "revoked-in-east")
+        acl(self.source, "add", "banned", "--deny")
         self.cluster.command("quota", "set", "--client-id=shared", "producer_byte_rate=2222")
-        planned, report = self.reverse("--dry-run"), self.reverse()
+        planned = self.reverse("--dry-run")
+        self.assertIn("revoked-in-east", listed("acl", self.cluster))
+        report = self.reverse()
         acl(self.cluster, "remove", "leaver")
         self.wait(lambda: "leaver" not in listed("acl") and "2222" in listed("quota"), "the standby follows")
         self.assertEqual(planned["differences"], report["differences"])
-        self.assertEqual(["ALLOW User:revoked-meanwhile READ on TOPIC elsewhere"],
-                         [each["subject"] for each in report["differences"] if each["effect"] == "stays"])
-        self.assertIn("revoked-meanwhile", listed("acl"))
-        self.assertIn("revoked-meanwhile", str(self.back("verify")["other_differences"]))
-        self.assertIn("revoked-meanwhile", str(self.back("promote", QUICK)["notes"]))
+        self.assertEqual([("acl_only_here", "DENY User:banned READ on TOPIC elsewhere"),
+                          ("revoked_at_source", "ALLOW User:revoked-in-west READ on TOPIC elsewhere"),
+                          ("revoked_here", "ALLOW User:revoked-in-east READ on TOPIC elsewhere")],
+                         [(each["kind"], each["subject"]) for each in report["differences"] if each["effect"] != "left_out"])
+        self.assertIn("banned", str(self.back("verify")["other_differences"]))
+        self.assertIn("banned", str(self.back("promote", QUICK)["notes"]))
+        self.assertNotIn("revoked", listed("acl") + listed("acl", self.cluster))
+        self.assertIn("newcomer", listed("acl"))
 
     def test_a_transaction_that_both_sides_aborted_costs_no_new_copy(self):
         topic = self.mirrored_topic()

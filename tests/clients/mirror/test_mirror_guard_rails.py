@@ -1,4 +1,4 @@
-"""A link copies the protection of a topic and never lifts it. Topic policies only report its topics, and are copied with the ACLs."""
+"""A link copies the protection of a topic and never lifts it. Topic policies only report its topics, and are copied with --all-acls."""
 
 import re
 import sys
@@ -44,9 +44,10 @@ class GuardRails(MirrorTest):
 
         acl = ("--user-group", "ops", "--topic", "orders", "--operation", "read", "--host", "10.1.0.0/16")
         self.source.command("config", "set", "kronika.topic.policy.shop=prefix shop.; partitions 1..2")
-        self.source.command("acl", "add", *acl)
+        self.allow_acls()
         self.source.command("user-group", "add", "ops", "carol")
-        self.create_link()
+        self.source.command("acl", "add", *acl)
+        self.create_link("--all-acls")
         self.wait(lambda: all(copied()), "all three are copied")
         self.cluster.command("config", "set", "kronika.topic.policy.shop=prefix shop.; partitions 1..3")
         self.wait(lambda: re.search("policies differ.*kronika.topic.policy.shop", str(self.link.status()["notes"])), "the link names it")

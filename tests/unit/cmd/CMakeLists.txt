@@ -6,4 +6,4 @@ kronika_test(unit_cmd
   problem_summary_test.cc backup_export_test.cc
   read_file_test.cc peer_addresses_test.cc descriptors_test.cc cores_test.cc backup_files_test.cc backup_copy_test.cc backup_kafka_test.cc
   backup_bucket_test.cc offsets_in_parts_test.cc idle_connections_test.cc hanging_test.cc share_consumer_test.cc service_host_test.cc
-  journal_directory_test.cc migration_test.cc mirror_link_test.cc mirror_comparison_test.cc mirror_inspect_test.cc http_response_test.cc)
+  journal_directory_test.cc migration_test.cc mirror_link_test.cc mirror_acl_scope_test.cc mirror_comparison_test.cc mirror_inspect_test.cc http_response_test.cc)

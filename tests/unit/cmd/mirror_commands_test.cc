@@ -313,10 +313,16 @@ TEST_F(MirrorReversal, KeptTailsAreNotMirroredBack) {
   EXPECT_TRUE(selects("a.b.tail-lights"));
 }
 
+TEST_F(MirrorReversal, TheLinkBackKeepsTheScope) {
+  EXPECT_EQ(Plan().link.acls, metadata::AclScope::kAll);
+  forward().link.acls = metadata::AclScope::kMirrored;
+  EXPECT_EQ(Plan().link.acls, metadata::AclScope::kMirroredBack);
+}
+
 TEST_F(MirrorReversal, APartialReversalSelectsOnlyEndedTopics) {
   forward().link.state = LinkState::kActive;
   forward().topics.push_back({.name = "c"});
-  EXPECT_FALSE(Plan().link.copies_acls);
+  EXPECT_FALSE(Plan().link.copies_acls());
   EXPECT_EQ(Reverse().link.topics.include, Texts{"a\\.b"});
   forward().topics[1].mirror.state = MirrorState::kPromoted;
   EXPECT_TRUE(IsRefusedFor("--old-link"));

@@ -125,7 +125,7 @@ TEST_F(MirrorChanges, EachChangeMayBeRepeated) {
   MirrorLinkCreated again = NewLink(1);
   again.link.id = TestUuid(9);
   EXPECT_EQ(Change({again}), 0);
-  again.link.copies_acls = false;
+  again.link.acls = AclScope::kNone;
   EXPECT_EQ(ChangeMirrors(world_.View(), {again}).error().code, ErrorCode::kAlreadyExists);
   EXPECT_EQ(Change({MirrorEnded{kLink}, MirrorEnded{kLink}}), 1);
   EXPECT_EQ(Change({NewLink(1)}), -1);
@@ -398,7 +398,7 @@ TEST_F(MirrorChanges, AclsAndQuotasOutliveTheirLink) {
   const Acl acl{.name = "a", .principal = "User:u"};
   const QuotaKey key{{.user = "u"}};
   Commit({MirrorAclSet{kLink, acl}, MirrorQuotaSet{kLink, {key, 1}}, MirrorEnded{kLink}});
-  EXPECT_EQ(Change({MirrorAclSet{kLink, acl, false}}), -1);
+  EXPECT_EQ(Change({MirrorAclSet{kLink, {.name = "b", .principal = "User:u"}}}), -1);
   EXPECT_EQ(Change({MirrorQuotaSet{kLink, {key}}}), -1);
   ASSERT_EQ(Change({MirrorLinkDeleted{kLink}}), 1);
   EXPECT_TRUE(image().acls.Contains(acl) && image().quotas.Find(key));

@@ -277,32 +277,6 @@ void CompareProducers(const Sides& sides, Differences& out) {
   if (sides.ends != nullptr) AddUnlistedTransactions(sides, out);
 }
 
-std::string AclText(const metadata::Acl& acl) {
-  if (IsMembership(acl)) return Describe(acl);
-  return fmt::format("{} {} {} on {} {}{}{}", NameOf(acl.permission), acl.principal,
-                     NameOf(acl.operation), NameOf(acl.type), acl.name,
-                     acl.pattern == metadata::PatternType::kPrefixed ? "*" : "",
-                     acl.host == metadata::kWildcard ? "" : " from " + acl.host);
-}
-
-void CompareAcls(const Sides& sides, const client::Acls& wanted, Differences& out) {
-  for (const metadata::Acl& acl : wanted) {
-    if (!sides.image.acls.Contains(acl))
-      out.push_back({DifferenceKind::kSettingPending, AclText(acl)});
-  }
-  const client::Acls kept = FindKeptDenyRules(sides.image, sides.link.id, wanted);
-  for (const metadata::Acl& acl : sides.image.acls.Find(metadata::kAclsAndMemberships)) {
-    if (wanted.contains(acl)) continue;
-    if (kept.contains(acl)) {
-      out.push_back({DifferenceKind::kDenyKept, AclText(acl)});
-    } else if (LinkOwns(sides.image, sides.link.id, acl)) {
-      out.push_back({DifferenceKind::kSettingPending, AclText(acl)});
-    } else if (!IsOwnedByARunningLink(sides.image, sides.image.mirrored_acls.Find(acl))) {
-      out.push_back({DifferenceKind::kAclOnlyHere, AclText(acl)});
-    }
-  }
-}
-
 void CompareQuotas(const Sides& sides, const client::Quotas& wanted, Differences& out) {
   const auto add = [&](DifferenceKind kind, const metadata::QuotaKey& key) {
     out.push_back({kind, fmt::format("{} of {}", NameOf(key.type), Describe(key.entity))});
@@ -361,7 +335,7 @@ void ComparePolicies(const Sides& sides, const metadata::ConfigMap& wanted, Diff
 Status CompareSettings(const Sides& sides, Differences& out) {
   const metadata::MirrorLink& link = sides.link;
   if (!link.copies_offsets) out.push_back({DifferenceKind::kSettingsLeftOut, "group offsets"});
-  if (!link.copies_acls) out.push_back({DifferenceKind::kSettingsLeftOut, "ACLs"});
+  if (!link.copies_acls()) out.push_back({DifferenceKind::kSettingsLeftOut, "ACLs"});
   if (!link.copies_quotas) out.push_back({DifferenceKind::kSettingsLeftOut, "quotas"});
   const SourceSettings& settings = *sides.settings;
   if (settings.acls) CompareAcls(sides, *settings.acls, out);

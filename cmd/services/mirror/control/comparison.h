@@ -47,6 +47,9 @@ Result<Differences> Compare(const Sides& sides);
 // The part of it that needs `copy`, for a caller that waits for the copy to catch up.
 Differences CompareLogs(const Sides& sides);
 
+// The part of it that concerns ACLs. `wanted` are those of `sides.settings`.
+void CompareAcls(const Sides& sides, const client::Acls& wanted, Differences& out);
+
 // Those of one kind keep their order.
 Differences SortedByKind(Differences differences);
 

@@ -28,7 +28,8 @@ Result<Differences> ReadAndCompare(Session& session, const ComparisonScope& scop
   const auto deleted =
       scope.reverses ? std::vector<DeletedRecords>() : FindDeletedRecords(session, source, topics);
   sides.deleted = session.ValueOrProblem("compare log starts", deleted);
-  const SourceSettings settings = only.empty() ? ReadSettings(session) : SourceSettings();
+  const SourceSettings settings =
+      only.empty() ? ReadSettings(session, {.source = &source}) : SourceSettings();
   sides.settings = &settings;
   const auto theirs = ReadGroupOffsets(session);
   sides.source_offsets = session.ValueOrProblem("read group offsets at the source", theirs);

@@ -124,8 +124,21 @@ constexpr auto kKindRows = std::to_array<KindRow>({
      "different producers write under the same id to these partitions of both clusters, so new "
      "records could be dropped as duplicates: {}; stop those at the source, and start them anew "
      "after the promotion"},
+    {"acl_narrowed", Effect::kLeftOut,
+     "these ACLs of the source are copied only as far as they concern what is mirrored: {}; add "
+     "others that the applications need with `kronika acl add`"},
+    {"revoked_at_source", Effect::kPending,
+     "the reversal removes these ACLs from the old source, because the cluster that took over "
+     "lacks them: {}; to keep one, add it there"},
+    {"revoked_here", Effect::kPending,
+     "the reversal removes these ACLs from the cluster that took over, because the old source has "
+     "revoked them since they were copied: {}; to keep one, add it to the old source"},
+    {"right_returns", Effect::kLoses,
+     "a promotion would give back rights that the source does not grant, because wider rules or "
+     "user groups in the mirroring cluster include them: {}; narrow those, or grant the rights at "
+     "the source"},
 });
-static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kProducerIdShared) + 1);
+static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kRightReturns) + 1);
 
 KindRow RowOf(DifferenceKind kind) {
   const std::size_t at = std::to_underlying(kind);
@@ -134,6 +147,14 @@ KindRow RowOf(DifferenceKind kind) {
 }
 
 }  // namespace
+
+std::string AclText(const metadata::Acl& acl) {
+  if (IsMembership(acl)) return Describe(acl);
+  return fmt::format("{} {} {} on {} {}{}{}", NameOf(acl.permission), acl.principal,
+                     NameOf(acl.operation), NameOf(acl.type), acl.name,
+                     acl.pattern == metadata::PatternType::kPrefixed ? "*" : "",
+                     acl.host == metadata::kWildcard ? "" : " from " + acl.host);
+}
 
 Effect EffectOf(DifferenceKind kind) {
   return RowOf(kind).effect;

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "metadata/acl/acl.h"
+
 namespace kronika::mirror::control {
 
 enum class Effect : std::uint8_t {
@@ -62,6 +64,10 @@ enum class DifferenceKind : std::uint8_t {
   kGroupConfigsLeftOut,
   kChangelogLeftOut,
   kProducerIdShared,
+  kAclNarrowed,
+  kRevokedAtSource,  // these two only before a reversal
+  kRevokedHere,
+  kRightReturns,
 };
 
 struct Difference {
@@ -72,6 +78,9 @@ struct Difference {
 };
 // Sorted by kind.
 using Differences = std::vector<Difference>;
+
+// As the subject of a difference.
+std::string AclText(const metadata::Acl& acl);
 
 Effect EffectOf(DifferenceKind kind);
 // For JSON, such as "acl_only_here" and "left_out".

@@ -20,7 +20,8 @@ constexpr client::Milliseconds kRemovalTimePerRound{1000};
 // Whether the comparison lacked a part that it needs to find this kind.
 bool IsUnread(DifferenceKind kind, const Sides& sides) {
   using enum DifferenceKind;
-  if (kind == kAclOnlyHere || kind == kDenyKept) return !sides.settings->acls;
+  if (kind == kAclOnlyHere || kind == kDenyKept || kind == kAclNarrowed || kind == kRightReturns)
+    return !sides.settings->acls;
   if (kind == kQuotaOnlyHere || kind == kQuotaDiffers) return !sides.settings->quotas;
   if (kind == kGroupConfigOnlyHere || kind == kGroupConfigsLeftOut)
     return !sides.settings->group_configs;
@@ -35,6 +36,7 @@ bool IsUnread(DifferenceKind kind, const Sides& sides) {
 
 Status Rounds::Run(Session& session) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
+  progress_.problems = FindAclProblems(*image, session.link);
   if (session.link.state == metadata::LinkState::kActive) return Copy(session, *image);
   SetHolders({}, 0);
   return Watch(session, *image);
@@ -131,7 +133,7 @@ Status Rounds::Copy(Session& session, const metadata::Image& image) {
   configs_from_ += due.size();
   session.NoteFailure("copy topic configs",
                       CopyTopicConfigs(session, source, {due.begin(), due.end()}));
-  const SourceSettings settings = ReadSettings(session);
+  const SourceSettings settings = ReadSettings(session, {&source, offsets, local});
   CopySettings(session, settings, copied_configs_);
   const ListedOffsets none;
   session.NoteFailure(

@@ -8,6 +8,7 @@
 #include "metadata/configs/topic_policy.h"
 #include "metadata/controller/access_changes.h"
 #include "metadata/controller/alter_quotas.h"
+#include "metadata/controller/mirrors/mirror_changes.h"
 #include "proto/kafka/constants.h"
 
 namespace kronika::mirror::control {
@@ -37,11 +38,10 @@ Status CommitInOrder(Session& session, const metadata::Records& records,
 Result<client::Acls> KeepValidAcls(Session& session, const client::Acls& listed) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
   client::Acls out;
-  for (Acl acl : listed) {
-    acl.host = metadata::NormalHost(acl.host);
+  for (const Acl& acl : listed) {
     const auto refusal = metadata::CheckAccessChange(*image, metadata::AclAdded{acl});
     if (!refusal) {
-      out.insert(std::move(acl));
+      out.insert(acl);
       continue;
     }
     const std::string text = fmt::format(
@@ -57,14 +57,16 @@ Result<client::Acls> KeepValidAcls(Session& session, const client::Acls& listed)
   return out;
 }
 
-Status ReadAcls(Session& session, SourceSettings& out) {
-  const auto listed = client::DescribeAcls(session.source, metadata::kAclsAndMemberships);
-  if (!listed && client::KafkaErrorOf(listed.error()) == kafka::KafkaError::kSecurityDisabled) {
+Status ReadAcls(Session& session, const KnownState& known, SourceSettings& out) {
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  KRONIKA_ASSIGN(auto read, ReadSourceAcls(session, *image, known));
+  if (!read) {
     session.notes.emplace_back("the source has no authorizer, so no ACLs are copied");
     return {};
   }
-  if (!listed) return std::unexpected(listed.error());
-  KRONIKA_ASSIGN(out.acls, KeepValidAcls(session, *listed));
+  KRONIKA_ASSIGN(out.acls, KeepValidAcls(session, read->wanted));
+  out.narrowed_acls = std::move(read->narrowed);
+  out.granted_only_here = std::move(read->granted_only_here);
   return {};
 }
 
@@ -146,11 +148,6 @@ Status ReadTopicPolicies(Session& session, SourceSettings& out) {
   return {};
 }
 
-bool CoversName(const Acl& acl, const std::string& name) {
-  if (acl.pattern == metadata::PatternType::kPrefixed) return name.starts_with(acl.name);
-  return acl.name == name || acl.name == metadata::kWildcard;
-}
-
 bool OperationsOverlap(metadata::Operation allowed, metadata::Operation denied) {
   using enum metadata::Operation;
   if (allowed == denied || allowed == kAll || denied == kAll) return true;
@@ -173,16 +170,12 @@ bool Overlap(const Acl& allow, const Acl& deny) {
 }
 
 Status CopyAcls(Session& session, const metadata::Image& image, const client::Acls& wanted) {
-  if (!wanted.empty() && image.rights != metadata::RightsMode::kEnforce)
+  if (!wanted.empty() && image.rights == metadata::RightsMode::kReport)
     session.notes.emplace_back(
         "the copied ACLs have no effect until you run `kronika rights enforce`");
   const Uuid link = session.link.id;
   metadata::Records records;
   const client::Acls kept = FindKeptDenyRules(image, link, wanted);
-  client::Acls owned;
-  image.mirrored_acls.ForEach([&](const Acl& acl, const Uuid& owner) {
-    if (owner == link) owned.insert(acl);
-  });
   const auto add = [&](const std::vector<Acl>& acls) {
     for (const Acl& acl : acls) {
       if (!image.acls.Contains(acl)) records.emplace_back(metadata::MirrorAclSet{link, acl, true});
@@ -195,7 +188,7 @@ Status CopyAcls(Session& session, const metadata::Image& image, const client::Ac
     }
   };
   const client::AclsByEffect of_source = client::SplitByEffect(wanted);
-  client::AclsByEffect of_link = client::SplitByEffect(owned);
+  client::AclsByEffect of_link = client::SplitByEffect(AclsOfLink(image, link));
   std::ranges::reverse(of_link.restricting);
   add(of_source.restricting);
   remove(of_link.granting);
@@ -267,15 +260,57 @@ void CopyGroupConfigs(Session& session, const SourceGroupConfigs& wanted,
 
 }  // namespace
 
-SourceSettings ReadSettings(Session& session) {
+SourceSettings ReadSettings(Session& session, const KnownState& known) {
   SourceSettings out;
-  if (session.link.copies_acls) session.NoteFailure("copy ACLs", ReadAcls(session, out));
-  if (session.link.copies_acls)
+  if (session.link.copies_acls()) session.NoteFailure("copy ACLs", ReadAcls(session, known, out));
+  if (session.link.acls == metadata::AclScope::kAll)
     session.NoteFailure("copy topic policies", ReadTopicPolicies(session, out));
   if (session.link.copies_quotas) session.NoteFailure("copy quotas", ReadQuotas(session, out));
   if (session.link.copies_offsets)
     session.NoteFailure("copy group configs", ReadGroupConfigs(session, out));
   return out;
+}
+
+client::Acls FindGrantsOnlyHere(const metadata::Image& image, const metadata::MirrorLink& link,
+                                const SourceSettings& settings) {
+  const std::vector<Acl> listed = image.acls.Find(metadata::kAclsAndMemberships);
+  const client::Acls all(listed.begin(), listed.end());
+  client::Acls out = link.narrows_acls() ? settings.granted_only_here : all;
+  std::erase_if(out, [&](const Acl& acl) {
+    return !all.contains(acl) || settings.acls->contains(acl) ||
+           (IsOwnedByARunningLink(image, image.mirrored_acls.Find(acl)) &&
+            !LinkOwns(image, link.id, acl));
+  });
+  return KeepGrants(std::move(out), all);
+}
+
+client::Acls FindGrantsOnlyAtSource(const metadata::Image& image, const client::Acls& wanted) {
+  client::Acls out = KeepGrants(wanted, wanted);
+  std::erase_if(out, [&](const Acl& acl) {
+    return image.acls.Contains(acl) ||
+           IsImpliedByAnother(image.acls, acl, [](const Acl&) { return true; });
+  });
+  return out;
+}
+
+Status CopyDenyRulesAhead(Session& session, ResourceNames topics) {
+  if (!session.link.narrows_acls() || topics.empty()) return {};
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  const auto rules =
+      ReadDenyRulesOf(session, std::move(topics)).and_then([&](const client::Acls& read) {
+        return KeepValidAcls(session, read);
+      });
+  // A link that --force has created may never get any. The copy of the others reports the cause.
+  if (!rules && AclsOfLink(*image, session.link.id).empty()) return {};
+  if (!rules)
+    return Fail(rules.error().code,
+                "new topics wait for their DENY rules: " + rules.error().Describe());
+  metadata::Records records;
+  for (const Acl& acl : *rules) {
+    if (!image->acls.Contains(acl))
+      records.emplace_back(metadata::MirrorAclSet{session.link.id, acl, true});
+  }
+  return CommitInOrder(session, records);
 }
 
 client::Acls FindKeptDenyRules(const metadata::Image& image, const Uuid& link,
@@ -321,12 +356,14 @@ void CopySettings(Session& session, const SourceSettings& settings, CopiedConfig
 
 Status AdoptSettings(Session& session, const metadata::Caller& caller) {
   SourceSettings settings;
-  if (session.link.copies_acls) KRONIKA_TRY(ReadAcls(session, settings));
+  if (session.link.copies_acls()) KRONIKA_TRY(ReadAcls(session, {}, settings));
   if (session.link.copies_quotas) KRONIKA_TRY(ReadQuotas(session, settings));
   KRONIKA_ASSIGN(const auto image, session.target.Image());
   const Uuid link = session.link.id;
   metadata::Records records;
-  for (const Acl& acl : settings.acls.value_or(client::Acls())) {
+  client::Acls acls = settings.acls.value_or(client::Acls());
+  if (settings.acls) acls.merge(FindGrantsOnlyHere(*image, session.link, settings));
+  for (const Acl& acl : acls) {
     if (image->acls.Contains(acl)) records.emplace_back(metadata::MirrorAclSet{link, acl, true});
   }
   for (const auto& [key, value] : settings.quotas.value_or(client::Quotas())) {

@@ -3,7 +3,8 @@
 //
 // Safety rule M6: DENY rules and the members of their groups are added first and removed last, so
 // that no step allows what the source denies. A link removes only what it owns, and nothing after a
-// failed listing. It owns what it has added, and what it has adopted in a reversal.
+// failed listing. It owns what it has added, and what it has adopted in a reversal. That includes
+// the grants that the new source lacks, which its first round then removes.
 #pragma once
 
 #include <optional>
@@ -11,7 +12,7 @@
 
 #include "cmd/client/admin/access.h"
 #include "cmd/client/admin/quotas.h"
-#include "cmd/services/mirror/control/source_reads.h"
+#include "cmd/services/mirror/control/source_acls.h"
 
 namespace kronika::mirror::control {
 
@@ -26,9 +27,22 @@ struct SourceSettings {
   std::optional<metadata::ConfigMap> topic_policies = {};
   std::set<metadata::QuotaKey> skipped_quotas = {};   // the source has them, with invalid values
   std::vector<std::string> unconfigured_groups = {};  // whose differing configs are left out
+  // These two are as in SourceAcls.
+  client::Acls narrowed_acls = {};
+  client::Acls granted_only_here = {};
 };
 // Failures are problems of the session.
-SourceSettings ReadSettings(Session& session);
+SourceSettings ReadSettings(Session& session, const KnownState& known = {});
+
+// For a link that is about to reverse another, and has read `settings.acls`: the grants in its
+// scope that only this cluster has, and those that only its source has. Each side has copied all of
+// the other's, so these were revoked in one of them, or added since. Pure.
+client::Acls FindGrantsOnlyHere(const metadata::Image& image, const metadata::MirrorLink& link,
+                                const SourceSettings& settings);
+client::Acls FindGrantsOnlyAtSource(const metadata::Image& image, const client::Acls& wanted);
+
+// Call before a link creates these topics, so that none is ever without its DENY rules.
+Status CopyDenyRulesAhead(Session& session, ResourceNames topics);
 
 // The link's DENY rules that the source lacks, but that overlap an ALLOW rule which exists only
 // here and is not the link's. Without them, it would allow what neither cluster did. Pure.
@@ -45,7 +59,8 @@ struct CopiedConfigs {
 // Failures are problems of the session.
 void CopySettings(Session& session, const SourceSettings& settings, CopiedConfigs& copied_configs);
 
-// Makes the link the owner of the ACLs and quotas that both clusters have, without changing them.
+// Makes the link the owner of the ACLs and quotas that both clusters have, and of the grants of
+// FindGrantsOnlyHere(), without changing them.
 Status AdoptSettings(Session& session, const metadata::Caller& caller);
 
 }  // namespace kronika::mirror::control

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include "cmd/services/backup/migration/carried_configs.h"
+#include "cmd/services/mirror/control/settings.h"
 #include "cmd/services/mirror/control/topic_relation.h"
 #include "metadata/configs/protection.h"
 #include "metadata/configs/topic_configs.h"
@@ -129,6 +130,11 @@ std::vector<metadata::TopicPtr> MirroringTopics(const metadata::Image& image, co
 Status FollowSourceTopics(Session& session, const client::ClusterInfo& source) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
   KRONIKA_ASSIGN(const auto missing, FindMissingTopics(session.link, source, *image));
+  ResourceNames new_topics;
+  for (const broker::FollowedTopic& each : missing) {
+    if (!image->FindTopic(each.name)) new_topics.insert(each.name);
+  }
+  KRONIKA_TRY(CopyDenyRulesAhead(session, std::move(new_topics)));
   return InChunks(missing, kTopicsPerRequest,
                   [&](auto chunk) { return FollowChunk(session, std::move(chunk)); });
 }
