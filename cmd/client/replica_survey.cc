@@ -2,11 +2,14 @@
 #include "cmd/client/replica_survey.h"
 
 #include <set>
+#include <utility>
 
 #include "cmd/client/admin/admin.h"
 #include "cmd/client/fetcher.h"
+#include "metadata/acl/acl.h"
 #include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/list_offsets.h"
+#include "proto/kafka/metadata.h"
 
 namespace kronika::client {
 namespace {
@@ -156,6 +159,24 @@ class Surveyor {
   Survey out_;
 };
 
+// Those that the caller is known not to be allowed to read (KIP-430).
+std::set<std::string> UnreadableTopics(Cluster& cluster, const std::vector<TopicInfo>& topics) {
+  constexpr std::int32_t kReadBit = 1 << std::to_underlying(metadata::Operation::kRead);
+  kafka::MetadataRequest request;
+  request.topics.emplace();
+  for (const auto& topic : topics) request.topics->emplace_back().name = topic.name;
+  request.allow_auto_topic_creation = false;
+  request.include_topic_authorized_operations = true;
+  std::set<std::string> out;
+  const auto answer = cluster.CallAny(request);
+  if (!answer) return out;
+  for (const auto& topic : answer->topics) {
+    const std::int32_t allowed = topic.topic_authorized_operations;  // negative: not told
+    if (topic.name && allowed >= 0 && (allowed & kReadBit) == 0) out.emplace(*topic.name);
+  }
+  return out;
+}
+
 }  // namespace
 
 Survey SurveySizes(Cluster& cluster, const std::vector<TopicInfo>& topics) {
@@ -173,7 +194,10 @@ Survey SurveyReplicas(Cluster& cluster, const std::vector<TopicInfo>& topics) {
     while (!surveyor.AskOffsets(field) && Now() < deadline) Pause(cluster.options().retry_pause);
   }
   surveyor.AskSizes();
+  const std::set<std::string> unreadable = UnreadableTopics(cluster, topics);
   for (const auto& topic : topics) {
+    // The brokers would deny the fetch, and write that to their audit log.
+    if (unreadable.contains(topic.name)) continue;
     // Only a follower that lacks the leader's end is made to read an old batch.
     for (const auto from : {&PartitionSurvey::end, &PartitionSurvey::start})
       surveyor.AskFollowers(topic, from);

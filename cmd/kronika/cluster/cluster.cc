@@ -90,8 +90,19 @@ Result<Health> JudgeCluster(Cluster& cluster, const ClusterInfo& info,
       view.denied ? why.where : "all topics");
 }
 
-int ShowStatus(const Arguments&, Cluster& cluster, Format format) {
+// A client cannot distinguish a stopped cluster from a standby whose listener is closed.
+Result<ClusterInfo> DescribeWholeCluster(Cluster& cluster) {
   auto info = cluster.Describe(std::nullopt);
+  if (!info && info.error().code == ErrorCode::kUnavailable) {
+    info.error().text +=
+        "; if `kronika mirror switch` has made this cluster a standby, only the link's listener is "
+        "open: specify it with --brokers, and see `kronika mirror status`";
+  }
+  return info;
+}
+
+int ShowStatus(const Arguments&, Cluster& cluster, Format format) {
+  auto info = DescribeWholeCluster(cluster);
   if (!info) return OperationError(info.error());
   const auto judged = JudgeCluster(cluster, *info, 0);
   if (!judged) return OperationError(judged.error());
@@ -139,7 +150,7 @@ int ShowHealth(const Arguments& arguments, Cluster& cluster, Format format) {
   client::ClientOptions impatient = cluster.options();
   impatient.metadata_timeout = std::min(impatient.metadata_timeout, kAnswerMax);
   cluster = Cluster(std::move(impatient));
-  auto info = cluster.Describe(std::nullopt);
+  auto info = DescribeWholeCluster(cluster);
   if (!info) return OperationError(info.error());
   const auto judged = JudgeCluster(cluster, *info, static_cast<std::size_t>(*expected));
   if (!judged) return OperationError(judged.error());

@@ -49,7 +49,9 @@ Result<std::vector<OwnedConfig>> Describe(Cluster& cluster,
   std::vector<OwnedConfig> out;
   for (const auto& each : owners) {
     auto configs = client::DescribeConfigs(cluster, each);
-    if (!configs && owners.size() == 1) return std::unexpected(configs.error());
+    const bool none_answered = out.empty() && &each == &owners.back();
+    if (client::IsDenied(configs) || (!configs && none_answered))
+      return std::unexpected(configs.error());
     if (!configs) {
       std::fprintf(stderr, "kronika: %s is not listed: %s\n", each.Name().c_str(),
                    configs.error().text.c_str());

@@ -69,6 +69,9 @@ class BeforeTheBroker(unittest.TestCase):
             self.assertIn(REFUSED, done.stderr)
             self.assertNotIn(NOTICE, done.stderr)
 
+    def test_health_names_the_closed_listeners_of_a_standby_as_a_cause(self):
+        self.assertRegex(run([BINARY, "cluster", "health", "-b", self.address], 20, check=False).stderr, f"{REFUSED}.*standby.*--brokers")
+
 
 if __name__ == "__main__":
     results.main()
