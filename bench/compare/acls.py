@@ -56,6 +56,7 @@ class Brokers(systems.Kronika):
             return
         api, asked, keys, told = (("DeleteAcls", "filters", FILTER, "filter_results") if mode == "off" else
                                   ("CreateAcls", "creations", CREATION, "results"))
+        self.cluster.set_rights("report")  # in which ACLs can be changed
         with self.cluster.as_root() as root:
             for first in range(0, len(self.acls), ACLS_PER_REQUEST):
                 some = [dict(zip(keys, acl, strict=True)) for acl in self.acls[first:first + ACLS_PER_REQUEST]]

@@ -57,7 +57,7 @@ metadata::ControllerView ControllerService::View() const {
   view.replaced = replaced_;
   view.topic_defaults = environment_.topic_defaults;
   view.names_bucket = environment_.names_bucket;
-  view.has_super_users = environment_.has_super_users;
+  view.logins = environment_.logins;
   view.wall_ms =
       environment_.agreed_wall_ms ? environment_.agreed_wall_ms() : environment_.loop.WallNowMs();
   if (group_)

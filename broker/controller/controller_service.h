@@ -48,7 +48,7 @@ struct ControllerEnvironment {
   bool names_bucket = false;
   std::function<bool(BrokerId)> is_unfit = nullptr;  // none: nobody is
   DeletionGate* gate = nullptr;                      // none: no deleted topic ends by itself
-  bool has_super_users = false;
+  metadata::LoginMethods logins = {};
 };
 
 class ControllerService {

@@ -409,7 +409,7 @@ Services Broker::MakeServices() {
           .prefer_data_dir = prefer,
           .catch_ups = AskForCatchUps(shards_->all()),
           .settings = settings_,
-          .has_super_users = config_.has_super_users,
+          .logins = config_.logins,
           .topic_defaults = config_.topic_defaults,
           .broker_configs = config_.broker_defaults,
           .node_configs = config_.node_configs,

@@ -99,7 +99,7 @@ struct BrokerConfig {
   std::string memory_warning = {};  // why these sizes do not fit into the memory
   // Ignored settings of Kafka that would restrict clients or keep data, each with its way out.
   metadata::ConfigMap lost_protections = {};
-  bool has_super_users = false;                          // in the node file
+  metadata::LoginMethods logins = {};
   std::function<std::string()> oauth_keys_problem = {};  // KeySource::LastingProblem()
   std::function<std::string()> kerberos_problem = {};    // KerberosAcceptor::problem
   std::function<SchemaSource*()> schema_source = {};     // it returns null while no registry runs

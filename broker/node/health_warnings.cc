@@ -128,6 +128,30 @@ WarningLines ProtectiveSettingIgnored(Broker& broker) {
   return out;
 }
 
+// The ACLs are the same on all brokers, so only the controller reports them.
+WarningLines DenyIneffective(Broker& broker) {
+  const metadata::ImagePtr image = broker.Image();
+  const std::size_t denials = image->acls.denial_count();
+  if (denials == 0 || broker.ControllerId() != broker.config().self.broker) return {};
+  if (image->rights == metadata::RightsMode::kOff) {
+    return {fmt::format(
+        "authorization is off, so the cluster ignores {}; run `kronika rights report`, and then "
+        "either `kronika rights enforce` or `kronika acl remove --deny`",
+        Plural(denials, "DENY ACL"))};
+  }
+  WarningLines out;
+  const auto& unmatchable = image->acls.unmatchable_denials();
+  unmatchable.ForEach([&](const metadata::Acl& acl, const std::string& why) {
+    if (out.size() == kLinesPerKind) return;
+    out.push_back(fmt::format(
+        "the ACL '{}' denies nothing; replace it with `kronika acl add` and `acl remove`: {}",
+        Describe(acl), why));
+  });
+  if (unmatchable.size() > kLinesPerKind)
+    out.push_back(fmt::format("a total of {} DENY ACLs deny nothing", unmatchable.size()));
+  return out;
+}
+
 WarningLines OauthKeysFailing(Broker& broker) {
   const auto& problem = broker.config().oauth_keys_problem;
   const std::string why = problem ? problem() : "";
@@ -295,6 +319,7 @@ constexpr std::pair<std::string_view, HealthWarnings (*)(Broker&)> kWarningKinds
     {"cordon_blocks_topics", AsWarnings<CordonBlocksTopics>},
     {"memory_overcommitted", AsWarnings<MemoryOvercommitted>},
     {"protective_setting_ignored", AsWarnings<ProtectiveSettingIgnored>},
+    {"deny_ineffective", AsWarnings<DenyIneffective>},
     {"oauth_keys_failing", AsWarnings<OauthKeysFailing>},
     {"kerberos_failing", AsWarnings<KerberosFailing>},
     {"token_secret_differs", AsWarnings<TokenSecretDiffers>},

@@ -29,30 +29,6 @@ std::optional<Operation> ParseOperation(std::string_view text) {
   return std::nullopt;
 }
 
-Operations OperationsOf(ResourceType type) {
-  switch (type) {
-    case ResourceType::kTopic:
-      return {kAll,   kRead,     kWrite,           kCreate,      kDelete,
-              kAlter, kDescribe, kDescribeConfigs, kAlterConfigs};
-    case ResourceType::kGroup:
-      return {kAll, kRead, kDelete, kDescribe, kDescribeConfigs, kAlterConfigs};
-    case ResourceType::kCluster:
-      return {kAll,           kCreate,          kAlter,        kDescribe,
-              kClusterAction, kDescribeConfigs, kAlterConfigs, kIdempotentWrite};
-    case ResourceType::kTransactionalId:
-      return {kAll, kWrite, kDescribe, kTwoPhaseCommit};
-    case ResourceType::kDelegationToken:
-      return {kAll, kDescribe};
-    case ResourceType::kUser:
-      return {kAll, kCreateTokens, kDescribeTokens};
-    case ResourceType::kUserGroup:
-      return {kAll};
-    case ResourceType::kAny:
-      break;
-  }
-  return {};
-}
-
 Operations OperationsOfRoles(const Arguments& arguments, ResourceType type) {
   Operations out;
   if (arguments.Has("--producer")) {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "cmd/cli/command.h"
-#include "metadata/acl/acl.h"
+#include "metadata/acl/unmatchable.h"
 
 namespace kronika::cmd {
 
@@ -14,8 +14,6 @@ using Operations = std::set<metadata::Operation>;
 
 // "DescribeConfigs", "describe-configs" or "DESCRIBE_CONFIGS".
 std::optional<metadata::Operation> ParseOperation(std::string_view text);
-// Those that mean something for `type`, as Kafka's tool has them.
-Operations OperationsOf(metadata::ResourceType type);
 // What --producer and --consumer stand for.
 Operations OperationsOfRoles(const Arguments& arguments, metadata::ResourceType type);
 

@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "broker/kafka/login/offered_mechanisms.h"
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/peer_addresses.h"
 #include "cmd/daemon/port_setup.h"
@@ -23,6 +24,37 @@ std::vector<BrokerId> FirstContactsOf(const config::Options& options,
   std::set<BrokerId> out;
   for (const auto& known : PeerAddressesOf(options, identity)) out.insert(known.broker);
   return {out.begin(), out.end()};
+}
+
+void AddSaslMethods(const config::Options& options, SecurityProtocol protocol,
+                    metadata::LoginMethods& out) {
+  for (const std::string& mechanism : options.sasl_mechanisms) {
+    if (!broker::IsOffered(mechanism, protocol, options.sasl_plain_without_tls)) continue;
+    if (const auto scram = ParseScramMechanism(mechanism)) {
+      out.passwords.insert(*scram);
+    } else if (mechanism == "PLAIN") {
+      out.passwords.insert(std::begin(kScramMechanisms), std::end(kScramMechanisms));
+    } else {
+      out.external = true;
+      if (mechanism == "OAUTHBEARER") out.token_groups = !options.oauth_groups_claim.empty();
+    }
+  }
+}
+
+metadata::LoginMethods LoginMethodsOf(const config::Options& options) {
+  metadata::LoginMethods out{.super_users = options.super_users};
+  for (const metadata::Listener& listener : options.listeners) {
+    const SecurityProtocol protocol = options.ProtocolOf(listener.name);
+    if (UsesSasl(protocol)) {
+      AddSaslMethods(options, protocol, out);
+      continue;
+    }
+    const ClientAuth certificates =
+        UsesTls(protocol) ? options.ClientAuthOf(listener.name) : ClientAuth::kNone;
+    if (certificates != ClientAuth::kNone) out.external = true;
+    if (certificates != ClientAuth::kRequired) out.anonymous = true;
+  }
+  return out;
 }
 
 }  // namespace
@@ -53,7 +85,7 @@ broker::BrokerConfig BrokerConfigOf(const config::Options& options, const DataDi
           .segment_descriptors = segment_descriptors,
           .data_dirs = directory.further.specs(),
           .lost_protections = options.lost_protections,
-          .has_super_users = !options.super_users.empty()};
+          .logins = LoginMethodsOf(options)};
 }
 
 }  // namespace kronika::cmd

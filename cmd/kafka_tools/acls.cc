@@ -169,7 +169,7 @@ std::expected<AclsByPattern, WrongUse> ReadAcls(const Arguments& arguments) {
 }
 
 Status Add(client::Cluster& cluster, const Pattern& pattern, Acls acls) {
-  KRONIKA_ASSIGN(const auto existing, client::DescribeAcls(cluster, pattern.Filter()));
+  KRONIKA_ASSIGN(const auto existing, client::DescribeAclsIfEnabled(cluster, pattern.Filter()));
   for (const Acl& acl : existing) {
     if (acls.erase(acl) > 0)
       PrintLine(
@@ -219,7 +219,7 @@ Status List(client::Cluster& cluster, const AclsByPattern& wanted,
   for (const auto& [pattern, acls] : wanted) filters.push_back(pattern.Filter());
   Acls all;
   for (const auto& filter : filters) {
-    KRONIKA_ASSIGN(auto found, client::DescribeAcls(cluster, filter));
+    KRONIKA_ASSIGN(auto found, client::DescribeAclsIfEnabled(cluster, filter));
     all.merge(found);
   }
   if (principals.empty()) principals.emplace();
@@ -248,8 +248,9 @@ Status Act(const Arguments& arguments, const AclsByPattern& wanted) {
   client::Cluster cluster(options);
   if (arguments.Has("--list"))
     return List(cluster, wanted, TrimmedValues(arguments, "--principal"));
-  KRONIKA_TRY(
-      ConfirmLockout(arguments, client::LockoutWarning(cluster, ChangeOf(arguments, wanted))));
+  const client::AclChange change = ChangeOf(arguments, wanted);
+  KRONIKA_TRY(client::CheckNewAcls(cluster, change.added));
+  KRONIKA_TRY(ConfirmLockout(arguments, client::LockoutWarning(cluster, change)));
   for (const auto& [pattern, acls] : wanted)
     KRONIKA_TRY(arguments.Has("--add") ? Add(cluster, pattern, acls)
                                        : Remove(cluster, pattern, acls, arguments.Has("--force")));

@@ -14,8 +14,8 @@
 namespace kronika::metadata {
 
 enum class RightsMode : std::uint8_t {
-  kOff,      // everybody may do everything
-  kReport,   // the same, and what the ACLs would refuse is logged
+  kOff,      // everybody may do everything, and clients cannot change ACLs
+  kReport,   // nothing is denied, and what the ACLs would refuse is logged
   kEnforce,  // the ACLs decide
 };
 
@@ -54,6 +54,7 @@ enum class Permission : std::int8_t { kAny = 1, kDeny = 2, kAllow = 3 };
 
 inline constexpr std::string_view kWildcard = "*";  // as a literal name, or as a host
 inline constexpr std::string_view kEveryUser = "User:*";
+inline constexpr std::string_view kUserPrefix = "User:";
 inline constexpr std::string_view kGroupPrefix = "Group:";  // of a user group's principal
 // Of one user in the cluster, and of one OAuth token.
 inline constexpr std::size_t kUserGroupsMax = 200;

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "metadata/acl/unmatchable.h"
+
 namespace kronika::metadata {
 namespace {
 
@@ -190,6 +192,18 @@ void AclStore::IndexMembership(const Acl& acl, bool present) {
   }
 }
 
+void AclStore::IndexDenial(const Acl& acl, bool present) {
+  if (acl.permission != Permission::kDeny) return;
+  if (present) {
+    ++denial_count_;
+    if (const Status usable = CheckCanMatch(acl); !usable)
+      unmatchable_.Set(acl, usable.error().text);
+  } else {
+    --denial_count_;
+    unmatchable_.Erase(acl);
+  }
+}
+
 const AclStore::Rules* AclStore::RulesAt(const Acl& acl) const {
   const Patterns* set = principals_.Find(acl.principal);
   const auto* rules = set ? set->Find(PatternView(acl.type, acl.pattern, acl.name)) : nullptr;
@@ -225,6 +239,7 @@ bool AclStore::Add(const Acl& acl) {
   rules.insert(std::ranges::lower_bound(rules, rule), rule);
   SetRulesAt(acl, std::move(rules));
   IndexMembership(acl, /*present=*/true);
+  IndexDenial(acl, /*present=*/true);
   ++size_;
   return true;
 }
@@ -235,6 +250,7 @@ bool AclStore::Remove(const Acl& acl) {
   if (std::erase(rules, Rule(acl)) == 0) return false;
   SetRulesAt(acl, std::move(rules));
   IndexMembership(acl, /*present=*/false);
+  IndexDenial(acl, /*present=*/false);
   --size_;
   return true;
 }

@@ -42,6 +42,10 @@ class AclStore {
   // The principals of the groups in which it has a membership; sorted. Valid as long as the store.
   std::span<const std::string> GroupsOf(std::string_view principal) const;
 
+  std::size_t denial_count() const { return denial_count_; }
+  // The DENY ACLs that can match no request (unmatchable.h), each with the reason.
+  const PersistentMap<Acl, std::string>& unmatchable_denials() const { return unmatchable_; }
+
   // Calls visit(acl, added) for each ACL that only one of the two has.
   static void Diff(const AclStore& before, const AclStore& after,
                    const std::function<void(const Acl&, bool)>& visit);
@@ -64,10 +68,13 @@ class AclStore {
   const Rules* RulesAt(const Acl& acl) const;
   void SetRulesAt(const Acl& acl, Rules rules);
   void IndexMembership(const Acl& acl, bool present);
+  void IndexDenial(const Acl& acl, bool present);
 
   PersistentMap<std::string, Patterns> principals_;
   PersistentMap<std::string, std::shared_ptr<const std::vector<std::string>>> groups_;  // by member
+  PersistentMap<Acl, std::string> unmatchable_;
   std::size_t size_ = 0;
+  std::size_t denial_count_ = 0;
 };
 
 }  // namespace kronika::metadata

@@ -249,7 +249,7 @@ Result<AccessPlan> ChangeAccess(const ControllerView& view, std::span<const Acce
         ErrorCode::kInvalidArgument,
         "the request is too large, so nothing was changed: send fewer changes or narrower filters");
   }
-  if (!view.has_super_users && LocksOut(view.image, view.caller, plan.records)) {
+  if (LocksOut(view.image, view.logins, view.caller, plan.records)) {
     const Refusal lockout{RefusalCode::kPolicyViolation, std::string(kLockoutRefusal)};
     plan.records.clear();
     for (AccessResult& result : plan.results)
@@ -280,10 +280,12 @@ std::optional<Refusal> CheckAccessConfig(const ControllerView& view, std::string
   if (config.value != NameOf(RightsMode::kEnforce) || could_undo) return std::nullopt;
   return Refusal{
       .code = RefusalCode::kInvalidConfig,
-      .text = fmt::format("enforcing ACLs would lock you out: {} lacks ALTER or ALTER_CONFIGS on "
-                          "the cluster. Authenticate as a super user, or as a user who has both "
-                          "(`kronika acl add --user NAME --cluster --operation all`)",
-                          view.caller.principal)};
+      .text = fmt::format(
+          "enforcing ACLs would lock you out: {} lacks ALTER or ALTER_CONFIGS on "
+          "the cluster. Authenticate as a super user, or as a user who has both "
+          "({}`kronika acl add --user NAME --cluster --operation all`)",
+          view.caller.principal,
+          view.image.rights == RightsMode::kOff ? "`kronika rights report`, then " : "")};
 }
 
 }  // namespace kronika::metadata

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "metadata/acl/login_methods.h"
 #include "metadata/configs/broker_configs.h"
 #include "metadata/image/broker_abilities.h"
 #include "metadata/image/image.h"
@@ -73,7 +74,7 @@ struct ControllerView {
   // Of the controller's node file.
   ConfigMap topic_defaults = {};
   bool names_bucket = false;
-  bool has_super_users = false;
+  LoginMethods logins = {};
 };
 
 // --- topics

@@ -110,6 +110,7 @@ class MetadataVersion16(test_released.MetadataVersion4):
 
     def test_the_upgrade_names_the_acls_of_groups(self):
         self.start()
+        self.kronika("rights", "report")
         with wire.Connection(self.port) as connection:
             acl = {"resource_type": 2, "resource_name": "orders", "resource_pattern_type": 3, "principal": "Group:ops", "host": "*",
                    "operation": 3, "permission_type": 3}
@@ -139,7 +140,7 @@ class Teams(test_released.MetadataVersion4):
         cluster.command("config", "set", "--topic", "orders", "kronika.protected=true")
         cluster.command("config", "set", "kronika.password.change.keeps.sessions=true",
                         "kronika.topic.policy.shop=prefix shop.; mode enforce; partitions 2..4")
-        cluster.command("acl", "add", "--user-group", "ops", "--topic", "orders", "--operation", "read", "--host", "10.1.0.0/16")
+        cluster.command("rights", "report")
         with tempfile.TemporaryDirectory(prefix="kronika-test-") as folder:
             keys, connect = secure(folder)
             cluster.configure(0, **keys | {"listeners": f"PLAINTEXT://127.0.0.1:{cluster.port(0)},{keys['listeners']}"})
@@ -147,6 +148,7 @@ class Teams(test_released.MetadataVersion4):
                 cluster.stop()
                 cluster.start()
                 cluster.command("user-group", "add", "ops", name)
+                cluster.command("acl", "add", "--user-group", "ops", "--topic", "orders", "--operation", "read", "--host", "10.1.0.0/16")
                 with connect() as connection:
                     password = {"name": "app", "mechanism": 1, "iterations": 4096, "salt": name.encode(), "salted_password": bytes(32)}
                     APIS["AlterUserScramCredentials"].ask(connection, upsertions=[password])

@@ -20,7 +20,7 @@ import results
 import wire
 from admin_checks import CHECKS, Checks
 from callers import CALLERS, KAFKAJS, Conversation
-from cluster import LONG_FORM, ClusterTest
+from cluster import LONG_FORM, PEER_IS_KAFKA, ClusterTest
 from drivers import ABSENT
 from secured import SecuredTest
 from witness import ABSENT_BROKER, LIVE, Witness, until
@@ -41,6 +41,8 @@ class Admins(ClusterTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
+        if not PEER_IS_KAFKA:
+            cls.cluster.command("rights", "report")
         witness = Witness(cls.cluster)
         cls.cluster.grow()
         cls.cluster.kill(ABSENT_BROKER - 1)

@@ -65,6 +65,10 @@ class Routes(ConsoleTest):
     def test_no_anonymous_changes_while_acls_are_enforced(self):
         self.addCleanup(self.restart)
         self.restart(KRONIKA_CONSOLE_CHANGES="anonymous")
+        member = {"type": "USER_GROUP", "name": "staff", "principal": "User:alice"}
+        form = [part for name, value in member.items() for part in (("name", name), ("value", value))]
+        self.assertIn("`kronika rights report`", self.ask("add-acl", form)[1])
+        self.cluster.command("rights", "report")
         self.cluster.command("acl", "add", "--user", "ANONYMOUS", "--operation", "all", "--cluster")
         self.cluster.command("config", "set", "kronika.rights=enforce")
         self.addCleanup(self.cluster.command, "config", "set", "kronika.rights=off")

@@ -23,7 +23,7 @@ import replica_dirs
 import results
 import rights
 import wire
-from cluster import ClusterTest
+from cluster import PEER_IS_KAFKA, ClusterTest
 from ordered import RequestOrder  # noqa: F401 (it runs here, on a cluster of its own)
 from process import wait_for
 from relay import Relay
@@ -55,6 +55,8 @@ class EveryKey(rights.AclsAndUsers, descriptions.Descriptions, coordinated.Trans
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
+        if not PEER_IS_KAFKA:
+            cls.cluster.command("rights", "report")
         cls.cluster = Relay(cls.cluster)
         cls.addClassCleanup(cls.cluster.close)
 

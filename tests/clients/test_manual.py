@@ -27,6 +27,7 @@ PAGES = sorted(manual.names(os.environ.get("KRONIKA_PAGE", "*.md")))
 STAGED = ("start.md", "operate.md", "install.md", "security.md", "clients.md", "recover.md", "containers.md",
           "schema-registry.md", "reference/schemas.md", "schemas.md")
 SECURED = ("login.md", "rights.md", "reference/security.md")
+WITH_ACLS = ("monitor.md", "kafka-tools.md")  # their examples are for a cluster whose rights are not off
 _, PEER_OFFSET, ADMIN_OFFSET = ports.OFFSETS
 
 
@@ -95,6 +96,8 @@ class Pages(unittest.TestCase):
                 try:
                     cluster.start()
                     terminal = SecuredTerminal(folder, cluster) if secured else Terminal(folder, cluster.port(0))
+                    if secured and page in WITH_ACLS:
+                        cluster.set_rights("enforce")
                     terminal.type(f"set -x\n{script}")
                 finally:
                     cluster.stop()

@@ -177,6 +177,7 @@ class Commands(ClusterTest):
                 (f"quota set {PRODUCE}=1", 2, "a quota entity is required"),
                 (f"quota set --user a --default-user {PRODUCE}=1", 2, "or --default-user"),
                 (f"quota set --user User:a {PRODUCE}=1", 2, "without"),
+                (f"quota set --user Group:shop {PRODUCE}=1", 2, "user groups have no quotas"),
                 (f"quota set --user <default> {PRODUCE}=1", 2, "use --default-user"),
                 (f"quota set --client-id * {PRODUCE}=1", 2, "use --default-client-id"),
                 (f"quota set --user a {PRODUCE}=0", 2, "quota delete"),

@@ -66,6 +66,7 @@ class Scene:
 class RequestOrder(SecuredTest):
     BROKERS = 3
     PROTOCOLS = ("PLAINTEXT", "SSL")
+    RIGHTS = "report"
     SETTINGS = {"broker_defaults": "{group.initial.rebalance.delay.ms: 0}"}  # noqa: RUF012
 
     def setUp(self):

@@ -1,4 +1,4 @@
-"""The keys of ACLs and users, as librdkafka uses them; cases for a test of a cluster without security settings."""
+"""The keys of ACLs and users, as librdkafka uses them; cases for a cluster without security settings, in the mode `report`."""
 
 import clients
 

@@ -176,6 +176,7 @@ class Secured(Kronika):
         self.users.add(user)
 
     def allow(self, principal, operation, resource, name="kafka-cluster", *, prefixed=False, deny=False, host="*"):
+        """The cluster takes it only if its rights are not off."""
         acl = bytes([RESOURCES.index(resource)]) + string(name) + bytes([PREFIXED if prefixed else LITERAL])
         acl += string(principal) + string(host) + bytes([(OPERATIONS + TOKEN_OPERATIONS).index(operation), DENY if deny else ALLOW])
         reader = self._change(CREATE_ACLS, 1, array([acl]))

@@ -1,8 +1,10 @@
 // DescribeAcls, CreateAcls and DeleteAcls (keys 29 to 31), versions 1-3.
 //
-// ACLs can be written in every rights mode, so that they are in place before they are enforced.
-// Before metadata version 3 the answer is SECURITY_DISABLED, as Kafka's is without an authorizer:
-// tools that copy a cluster go on then.
+// While the rights mode is off, and before metadata version 3, the answer is SECURITY_DISABLED, as
+// Kafka's is without an authorizer: no tool then takes an ACL to be in force. Only Kronika's own
+// commands, which know the mode, still get the stored ACLs. They set `with_memberships`.
+#include <fmt/format.h>
+
 #include <set>
 #include <tuple>
 
@@ -64,19 +66,52 @@ AccessOutcome CheckVersion(const metadata::Image& image) {
   return known ? AccessOutcome{} : AccessOutcome{KafkaError::kSecurityDisabled, known.error().text};
 }
 
+AccessOutcome CheckAclsEnabled(const metadata::Image& image) {
+  AccessOutcome version = CheckVersion(image);
+  if (version.error != KafkaError::kNone || image.rights != metadata::RightsMode::kOff)
+    return version;
+  return {KafkaError::kSecurityDisabled,
+          "authorization is off, so ACLs and user groups have no effect. To prepare them, run "
+          "`kronika rights report`, which denies nothing; `kronika rights enforce` applies them"};
+}
+
 void Forward(const Services& services, const RequestContext& context,
              std::vector<metadata::AccessChange> changes,
              std::move_only_function<void(std::vector<AccessOutcome>)> done) {
-  const AccessOutcome version = CheckVersion(*services.metadata->Image());
-  if (version.error != KafkaError::kNone || changes.empty())
-    return done(std::vector(changes.size(), version));
+  const AccessOutcome enabled = CheckAclsEnabled(*services.metadata->Image());
+  if (enabled.error != KafkaError::kNone || changes.empty())
+    return done(std::vector(changes.size(), enabled));
   ForwardAccessChanges(services, *context.caller, std::move(changes), std::move(done));
 }
 
-// What the controller would say to the changes of a dry run, if it has this broker's super users.
+// Without groups in tokens, a group that has neither members nor ACLs is a typing error.
+AccessOutcome CheckGroupsAreKnown(const Services& services, const metadata::Image& image,
+                                  const std::set<Acl>& added) {
+  if (services.logins.token_groups) return {};
+  std::set<std::string> unknown;
+  for (const Acl& acl : added) {
+    if (acl.principal.starts_with(metadata::kGroupPrefix)) unknown.insert(acl.principal);
+  }
+  if (unknown.empty()) return {};
+  for (const Acl& acl : image.acls.Find(metadata::kAclsAndMemberships))
+    unknown.erase(IsMembership(acl) ? metadata::PrincipalOfGroup(acl.name) : acl.principal);
+  if (unknown.empty()) return {};
+  return {KafkaError::kInvalidRequest,
+          fmt::format("{} has no members, so its ACLs would match nobody: check the name with "
+                      "`kronika user-group list`, or run `kronika user-group add` first",
+                      *unknown.begin())};
+}
+
+// What Kronika's commands have to know before a change: the refusal that it would get from a
+// controller with this broker's logins, or that it names an unknown group.
 AccessOutcome JudgeTrial(const Services& services, const metadata::Caller& caller,
                          const DescribeAclsRequest& request) {
   const auto image = services.metadata->Image();
+  if (request.trial_changes.empty() && request.trial_deleted_users.empty()) return {};
+  if (!request.trial_changes.empty()) {
+    AccessOutcome enabled = CheckAclsEnabled(*image);
+    if (enabled.error != KafkaError::kNone) return enabled;
+  }
   std::set<Acl> added;
   std::set<Acl> removed;
   for (const auto& in : request.trial_changes) {
@@ -96,6 +131,8 @@ AccessOutcome JudgeTrial(const Services& services, const metadata::Caller& calle
       return {OutcomeOf(wrong).error, wrong->text};
     records.emplace_back(metadata::AclAdded{acl});
   }
+  if (auto known = CheckGroupsAreKnown(services, *image, added); known.error != KafkaError::kNone)
+    return known;
   for (const Acl& acl : removed) records.emplace_back(metadata::AclRemoved{acl});
   for (const auto& user : request.trial_deleted_users) {
     for (const ScramMechanism mechanism : kScramMechanisms) {
@@ -103,7 +140,7 @@ AccessOutcome JudgeTrial(const Services& services, const metadata::Caller& calle
         records.emplace_back(metadata::VerifierRemoved{std::string(user.name), mechanism});
     }
   }
-  if (services.has_super_users || !metadata::LocksOut(*image, caller, records)) return {};
+  if (!metadata::LocksOut(*image, services.logins, caller, records)) return {};
   return {KafkaError::kPolicyViolation, std::string(metadata::kLockoutRefusal)};
 }
 
@@ -113,7 +150,7 @@ void AnswerDescribe(const Services& services, const RequestContext& context,
   metadata::AclFilter filter = ReadFilter(*request);
   filter.with_memberships = request->with_memberships;
   DescribeAclsResponse response;
-  TellError(CheckVersion(*image), response);
+  TellError(request->with_memberships ? CheckVersion(*image) : CheckAclsEnabled(*image), response);
   if (const auto wrong = metadata::CheckAccessChange(filter))
     TellError({KafkaError::kInvalidRequest, wrong->text}, response);
   if (response.error_code == KafkaError::kNone)

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "broker/kafka/login/freshness.h"
+#include "broker/kafka/login/offered_mechanisms.h"
+#include "broker/kafka/login/session_groups.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::broker {
@@ -12,10 +14,10 @@ namespace kronika::broker {
 std::vector<std::string> Realm::MechanismsFor(const net::Peer& peer) const {
   std::vector<std::string> offered;
   for (const std::string& name : mechanisms) {
-    const bool sends_secret = name == "PLAIN" || (name == "OAUTHBEARER" && key_source != nullptr);
-    if (ParseScramMechanism(name) || (name == "GSSAPI" && kerberos != nullptr) ||
-        (sends_secret && UsesTls(peer.protocol)) || (name == "PLAIN" && plain_without_tls))
-      offered.push_back(name);
+    const bool can_verify = ParseScramMechanism(name) || name == "PLAIN" ||
+                            (name == "GSSAPI" && kerberos != nullptr) ||
+                            (name == "OAUTHBEARER" && key_source != nullptr);
+    if (can_verify && IsOffered(name, peer.protocol, plain_without_tls)) offered.push_back(name);
   }
   return offered;
 }

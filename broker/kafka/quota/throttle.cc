@@ -9,7 +9,7 @@ namespace {
 
 using metadata::QuotaType;
 
-constexpr std::string_view kUserPrefix = "User:";
+using metadata::kUserPrefix;
 constexpr Duration kQuotaCheckInterval = std::chrono::seconds(1);
 // An empty budget still lets a fetch read so much of its rate, or it would get single batches.
 constexpr double kFetchSecondsMin = 0.1;

@@ -27,6 +27,7 @@
 #include "broker/model/sharded.h"
 #include "broker/partition/partition.h"
 #include "broker/rpc/admin_forwarder.h"
+#include "metadata/acl/login_methods.h"
 #include "metadata/configs/broker_configs.h"
 #include "metadata/configs/config_definition.h"
 #include "metadata/image/image.h"
@@ -81,7 +82,7 @@ struct Services {
   // Summed over the shards. The callback may run inside the call.
   std::function<void(std::move_only_function<void(std::vector<raft::CatchUp>)>)> catch_ups = {};
   metadata::BrokerSettings settings = {};
-  bool has_super_users = false;  // in the node file
+  metadata::LoginMethods logins = {};
   metadata::ConfigMap topic_defaults = {};
   metadata::ConfigMap broker_configs = {};
   metadata::ConfigMap node_configs = {};  // see api/node_configs.h

@@ -43,7 +43,10 @@ Status SetVerifier(Cluster& cluster, const StoredUser& user);
 bool HasDelegationTokensEnabled(Cluster& cluster);
 
 using Acls = std::set<metadata::Acl>;
+// Kronika lists its stored ACLs also while authorization is off.
 Result<Acls> DescribeAcls(Cluster& cluster, const metadata::AclFilter& filter);
+// As Kafka's tools ask, which get SECURITY_DISABLED then.
+Result<Acls> DescribeAclsIfEnabled(Cluster& cluster, const metadata::AclFilter& filter);
 // All ACLs and memberships, for deciding as a broker would.
 Result<metadata::AclStore> DescribeAclStore(Cluster& cluster);
 // The first error; other ACLs may have been made or deleted.
@@ -58,6 +61,8 @@ metadata::AclFilter FilterFor(const metadata::Acl& acl);
 
 // "off", "report" or "enforce". kUnsupported: the cluster is not Kronika.
 Result<std::string> DescribeRightsMode(Cluster& cluster);
+// Also waits a moment for all brokers to know the new mode.
+Status SetRightsMode(Cluster& cluster, const std::string& mode, bool dry_run);
 
 // Brokers learn of a change one after the other. Waits a moment at most until `knows` holds of
 // each, so that a script's next line finds the change everywhere.

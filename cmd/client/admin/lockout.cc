@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "metadata/acl/acl_store.h"
+#include "metadata/acl/unmatchable.h"
 #include "proto/kafka/describe_acls.h"
 
 namespace kronika::client {
@@ -142,6 +143,7 @@ Status TryAccessChange(Cluster& cluster, const AccessTrial& trial) {
   request.resource_name_filter.reset();
   request.principal_filter.reset();
   request.host_filter.reset();
+  request.with_memberships = true;
   request.operation = std::to_underlying(metadata::Operation::kAlter);
   request.permission_type = std::to_underlying(metadata::Permission::kDeny);
   for (const Acls* acls : {&trial.added, &trial.removed}) {
@@ -160,9 +162,23 @@ Status TryAccessChange(Cluster& cluster, const AccessTrial& trial) {
   KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
   // A cluster without ACLs locks nobody out.
   if (answer.error_code == kafka::KafkaError::kClusterAuthorizationFailed ||
-      (answer.error_code == kafka::KafkaError::kSecurityDisabled && trial.added.empty()))
+      (answer.error_code == kafka::KafkaError::kSecurityDisabled && request.trial_changes.empty()))
     return {};
   return CheckPart(answer, "the change would be refused");
+}
+
+Status CheckNewAcls(Cluster& cluster, const Acls& acls) {
+  Acls of_groups;
+  for (const Acl& acl : acls) {
+    KRONIKA_TRY(metadata::CheckCanMatch(acl));
+    if (acl.principal.starts_with(metadata::kGroupPrefix)) of_groups.insert(acl);
+  }
+  if (of_groups.empty()) return {};
+  Status tried = TryAccessChange(cluster, {.added = of_groups});
+  // The change itself gets any other refusal, and the brokers then write it to the audit log.
+  if (tried || KafkaErrorOf(tried.error()) != kafka::KafkaError::kInvalidRequest) return {};
+  tried.error().where = "ACLs";
+  return tried;
 }
 
 }  // namespace kronika::client

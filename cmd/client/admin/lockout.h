@@ -39,4 +39,8 @@ struct AccessTrial {
 // list ACLs.
 Status TryAccessChange(Cluster& cluster, const AccessTrial& trial);
 
+// What the commands and the console check before they add ACLs or members. Fails if one can match
+// nobody: by its spelling (metadata/acl/unmatchable.h), or because its group is unknown.
+Status CheckNewAcls(Cluster& cluster, const Acls& acls);
+
 }  // namespace kronika::client

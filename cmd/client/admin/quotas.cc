@@ -1,6 +1,7 @@
 // See quotas.h.
 #include "cmd/client/admin/quotas.h"
 
+#include "metadata/acl/unmatchable.h"
 #include "proto/kafka/alter_client_quotas.h"
 #include "proto/kafka/describe_client_quotas.h"
 
@@ -61,6 +62,14 @@ Status AlterQuotas(Cluster& cluster, std::span<const metadata::QuotaSet> changes
   KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
   for (const auto& entry : answer.entries)
     KRONIKA_TRY(CheckPart(entry, Describe(EntityOf(entry).value_or(metadata::QuotaEntity{}))));
+  return {};
+}
+
+Status CheckNewQuota(const metadata::QuotaEntity& entity) {
+  for (const auto& [type, member] : metadata::kEntityTypes) {
+    const std::string name = (entity.*member).value_or("");  // empty: the default
+    if (!name.empty()) KRONIKA_TRY(metadata::CheckQuotaName(type, name));
+  }
   return {};
 }
 

@@ -27,4 +27,7 @@ Result<Quotas> DescribeQuotas(Cluster& cluster, const QuotaFilter& filter);
 // refusal is the error.
 Status AlterQuotas(Cluster& cluster, std::span<const metadata::QuotaSet> changes, bool dry_run);
 
+// What the commands and the console check before they set a quota: that it can match somebody.
+Status CheckNewQuota(const metadata::QuotaEntity& entity);
+
 }  // namespace kronika::client

@@ -7,6 +7,7 @@
 #include "cmd/cli/terminal/question.h"
 #include "cmd/client/registry/registry_changes.h"
 #include "cmd/kronika/schema/schema_commands.h"
+#include "metadata/acl/unmatchable.h"
 
 namespace kronika::cmd {
 namespace {
@@ -48,11 +49,13 @@ int SchemaCheck(const Arguments& arguments, const RegistryClient& registry, Form
 }
 
 int SchemaRegister(const Arguments& arguments, const RegistryClient& registry, Format format) {
+  const std::string& subject = arguments.Text("SUBJECT");
+  if (const Status named = metadata::CheckNoOuterBlanks("subject", subject); !named)
+    return UsageError(named.error());
   if (arguments.Has(kDryRunOption.name)) {
     const int checked = SchemaCheck(arguments, registry, format);
     return checked == kExitUnhealthy ? kExitError : checked;
   }
-  const std::string& subject = arguments.Text("SUBJECT");
   const auto text = ReadSchemaFile(arguments);
   if (!text) return UsageError(text.error());
   const auto id = registry.Register(subject, *text, ReadNormalize(arguments));

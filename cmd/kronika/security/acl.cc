@@ -42,9 +42,7 @@ void TellOfUnknownDenied(Cluster& cluster, const Acls& denials) {
     if (IsMembership(acl)) unknown.erase(metadata::PrincipalOfGroup(acl.name));
   }
   for (const std::string& principal : unknown) {
-    const bool means_group = principal.starts_with("User:" + metadata::PrincipalOfGroup(""));
-    PrintMessage("note: no allow ACL names the principal '" + principal + "'; " +
-                 (means_group ? "a user group is named with --user-group" : "check its spelling"));
+    PrintMessage("note: no allow ACL names the principal '" + principal + "'; check its spelling");
   }
 }
 
@@ -61,6 +59,8 @@ int AclAdd(const Arguments& arguments, Cluster& cluster, Format format) {
   if (!choice) return UsageError(choice.error());
   if (const Status usable = choice->CheckForAdding(); !usable) return UsageError(usable.error());
   const Acls acls = choice->Combinations();
+  if (const Status usable = client::CheckNewAcls(cluster, acls); !usable)
+    return OperationError(usable.error());
   if (const Status wanted =
           ConfirmLockout(arguments, client::LockoutWarning(cluster, {.added = acls}));
       !wanted)
@@ -132,6 +132,7 @@ int AclList(const Arguments& arguments, Cluster& cluster, Format format) {
     if (choice->Takes(acl, AclChoice::Reach::kApplying)) applying.insert(acl);
   }
   Print(format, AclTable(applying));
+  if (!applying.empty() && !arguments.Has(kWatchOption.name)) TellIfNotEnforced(cluster);
   return kExitOk;
 }
 

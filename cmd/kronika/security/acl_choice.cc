@@ -2,7 +2,6 @@
 #include "cmd/kronika/security/acl_choice.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cctype>
@@ -20,23 +19,6 @@ using metadata::ResourceType;
 
 std::unexpected<Error> InvalidChoice(std::string text) {
   return Fail(ErrorCode::kInvalidArgument, std::move(text));
-}
-
-Status CheckName(const Acl& resource) {
-  const std::string& name = resource.name;
-  if (name == metadata::kWildcard && resource.pattern == PatternType::kLiteral) return {};
-  if (name.ends_with('*')) {
-    return InvalidChoice("'" + name +
-                         "': the wildcard * is valid only on its own and without --prefix; to "
-                         "match a prefix, specify it without * and add --prefix");
-  }
-  const bool fits_topic = std::ranges::all_of(name, [](unsigned char letter) {
-    return std::isalnum(letter) != 0 || letter == '.' || letter == '_' || letter == '-';
-  });
-  if (!name.empty() && (fits_topic || resource.type != ResourceType::kTopic)) return {};
-  return InvalidChoice(
-      fmt::format("'{1}' is not a valid {0} name; specify --{0} once for each name",
-                  AclWord(NameOf(resource.type)), name));
 }
 
 }  // namespace
@@ -69,13 +51,6 @@ Table AclTable(const std::set<Acl>& acls, const std::string& result) {
   return table;
 }
 
-Status CheckUserGroupName(std::string_view name) {
-  if (!name.empty() && name != metadata::kWildcard && !name.starts_with(metadata::kGroupPrefix))
-    return {};
-  return InvalidChoice(
-      fmt::format("specify the name of one user group, without 'Group:', not '{}'", name));
-}
-
 Result<AclChoice> AclChoice::Read(const Arguments& arguments) {
   AclChoice out(arguments);
   KRONIKA_TRY(out.ReadCallers());
@@ -104,12 +79,13 @@ Result<AclChoice> AclChoice::Read(const Arguments& arguments) {
 
 Status AclChoice::ReadCallers() {
   for (const auto& user : arguments_.List("--user")) {
-    if (user.empty() || user.starts_with("User:"))
+    if (user.empty() || user.starts_with(metadata::kUserPrefix))
       return InvalidChoice("--user takes a name, without 'User:'");
     principals_.insert("User:" + user);
   }
   for (const auto& group : arguments_.List("--user-group")) {
-    KRONIKA_TRY(CheckUserGroupName(group));
+    if (group.empty() || group.starts_with(metadata::kGroupPrefix))
+      return InvalidChoice("--user-group takes a name, without 'Group:'");
     principals_.insert(metadata::PrincipalOfGroup(group));
   }
   for (const auto& principal : arguments_.List("--principal")) principals_.insert(principal);
@@ -160,23 +136,13 @@ Status AclChoice::CheckForAdding() const {
     return InvalidChoice(
         "--deny requires --operation: producers and consumers both need describe, so denying one "
         "role would block both");
-  for (const auto& principal : principals_) {
-    if (principal.starts_with(metadata::kGroupPrefix)) {
-      KRONIKA_TRY(CheckUserGroupName(principal.substr(metadata::kGroupPrefix.size())));
-    } else if (!principal.starts_with("User:") || principal == "User:") {
-      return InvalidChoice("a principal must have the form User:NAME or Group:NAME, not '" +
-                           principal + "'");
-    }
-  }
   for (const Acl& resource : resources_) {
-    KRONIKA_TRY(CheckName(resource));
-    const Operations wanted = OperationsOn(resource.type), possible = OperationsOf(resource.type);
-    if (!wanted.empty() && std::ranges::includes(possible, wanted)) continue;
-    std::vector<std::string> words;
-    for (const auto operation : possible) words.push_back(AclWord(NameOf(operation)));
-    return InvalidChoice(fmt::format("--{} takes the operations {}", AclWord(NameOf(resource.type)),
-                                     fmt::join(words, ", ")));
+    if (OperationsOn(resource.type).empty())
+      return InvalidChoice(
+          fmt::format("--{} requires --operation, because the role has no operation on it",
+                      AclWord(NameOf(resource.type))));
   }
+  for (const Acl& acl : Combinations()) KRONIKA_TRY(metadata::CheckCanMatch(acl));
   return {};
 }
 

@@ -17,7 +17,6 @@ std::string AclWord(std::string_view name);
 
 // With a column for `result`, unless that is empty.
 Table AclTable(const std::set<metadata::Acl>& acls, const std::string& result = {});
-Status CheckUserGroupName(std::string_view name);
 
 class AclChoice {
  public:

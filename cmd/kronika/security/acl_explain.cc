@@ -31,7 +31,7 @@ Result<metadata::Caller> ReadExplainedCaller(const Arguments& arguments) {
   if (arguments.Has("--host") && out.address.empty())
     return Fail(ErrorCode::kInvalidArgument, "--host takes the one IP address of the client");
   for (const std::string& group : arguments.List("--token-group")) {
-    KRONIKA_TRY(CheckUserGroupName(group));
+    KRONIKA_TRY(metadata::CheckUserGroupName(group));
     out.groups.push_back(metadata::PrincipalOfGroup(group));
   }
   return out;

@@ -65,16 +65,7 @@ Result<double> ReadQuotaValue(QuotaType type, std::string_view text) {
 
 Result<client::Quotas> ReadQuotaSettings(const Arguments& arguments) {
   KRONIKA_ASSIGN(const auto entity, ReadQuotaEntity(arguments, /*required=*/true));
-  // ACLs are written so, and such a quota would silently match nobody.
-  if (arguments.Text("--user").starts_with("User:"))
-    return Fail(ErrorCode::kInvalidArgument, "--user takes the name without \"User:\"");
-  for (const std::string kind : {"user", "client-id"}) {
-    if (const std::string name = arguments.Text("--" + kind); name == "*" || name == "<default>") {
-      return Fail(
-          ErrorCode::kInvalidArgument,
-          fmt::format("'{}' would be treated as a literal name: use --default-{}", name, kind));
-    }
-  }
+  KRONIKA_TRY(client::CheckNewQuota(entity));
   client::Quotas out;
   for (const std::string& setting : arguments.List("SETTING")) {
     KRONIKA_ASSIGN(const auto pair, SplitPair(setting, '='));

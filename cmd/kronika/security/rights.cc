@@ -5,7 +5,6 @@
 
 #include "cmd/cli/client_arguments.h"
 #include "cmd/client/admin/access.h"
-#include "cmd/client/admin/configs.h"
 
 namespace kronika::cmd {
 namespace {
@@ -47,15 +46,8 @@ int Set(const Arguments& arguments, RightsMode mode) {
   if (const auto now = client::DescribeRightsMode(cluster); !now)
     return OperationError(now.error());
   const bool dry_run = arguments.Has("--dry-run");
-  const std::string name(NameOf(mode));
-  const Status set =
-      client::AlterConfigs(cluster, {}, {{std::string(metadata::kRightsConfig), name}}, dry_run);
+  const Status set = client::SetRightsMode(cluster, std::string(NameOf(mode)), dry_run);
   if (!set) return OperationError(set.error());
-  if (!dry_run) {
-    client::AwaitBrokers(cluster, [&](Cluster& broker) {
-      return client::DescribeRightsMode(broker).value_or(name) == name;
-    });
-  }
   PrintMode(setup->format, mode, dry_run);
   return kExitOk;
 }

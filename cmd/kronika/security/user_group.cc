@@ -9,24 +9,15 @@
 #include "cmd/cli/watch.h"
 #include "cmd/client/admin/access.h"
 #include "cmd/client/admin/lockout.h"
-#include "cmd/kronika/security/acl_choice.h"
+#include "metadata/acl/unmatchable.h"
 
 namespace kronika::cmd {
 namespace {
 
-Result<client::Acls> ReadMemberships(const Arguments& arguments) {
-  KRONIKA_TRY(CheckUserGroupName(arguments.Text("NAME")));
+client::Acls ReadMemberships(const Arguments& arguments) {
   client::Acls out;
-  for (const std::string& user : arguments.List("USER")) {
-    if (user.empty() || user == metadata::kWildcard || user.starts_with("User:") ||
-        user.starts_with(metadata::kGroupPrefix)) {
-      return Fail(ErrorCode::kInvalidArgument,
-                  fmt::format("'{}' is not the name of one user; leave out 'User:', and name no "
-                              "groups or wildcards",
-                              user));
-    }
+  for (const std::string& user : arguments.List("USER"))
     out.insert(metadata::Membership(arguments.Text("NAME"), "User:" + user));
-  }
   return out;
 }
 
@@ -54,22 +45,25 @@ void NoteUsersWithoutPassword(client::Cluster& cluster, const std::vector<std::s
 }
 
 int AddMembers(const Arguments& arguments, client::Cluster& cluster, Format format) {
-  const auto wanted = ReadMemberships(arguments);
-  if (!wanted) return UsageError(wanted.error());
+  const client::Acls wanted = ReadMemberships(arguments);
+  for (const metadata::Acl& each : wanted) {
+    if (const Status usable = metadata::CheckCanMatch(each); !usable)
+      return UsageError(usable.error());
+  }
   // Apache Kafka would close the connection.
   if (const auto mode = client::DescribeRightsMode(cluster); !mode)
     return OperationError(mode.error());
   const std::string group = metadata::PrincipalOfGroup(arguments.Text("NAME"));
   const auto acls = client::DescribeAcls(cluster, {.principal = group});
   if (!acls) return OperationError(acls.error());
-  Status done = ConfirmLockout(arguments, client::LockoutWarning(cluster, {.added = *wanted}));
+  Status done = ConfirmLockout(arguments, client::LockoutWarning(cluster, {.added = wanted}));
   const bool dry_run = arguments.Has("--dry-run");
   if (done)
-    done = dry_run ? client::TryAccessChange(cluster, {.added = *wanted})
-                   : client::CreateAcls(cluster, *wanted);
+    done = dry_run ? client::TryAccessChange(cluster, {.added = wanted})
+                   : client::CreateAcls(cluster, wanted);
   if (!done) return OperationError(done.error());
-  if (!dry_run) client::AwaitAcl(cluster, *wanted->rbegin(), /*present=*/true);
-  PrintMemberships(format, *wanted, dry_run ? "would be added" : "added");
+  if (!dry_run) client::AwaitAcl(cluster, *wanted.rbegin(), /*present=*/true);
+  PrintMemberships(format, wanted, dry_run ? "would be added" : "added");
   NoteUsersWithoutPassword(cluster, arguments.List("USER"));
   if (acls->empty())
     PrintMessage(
@@ -78,12 +72,11 @@ int AddMembers(const Arguments& arguments, client::Cluster& cluster, Format form
 }
 
 int RemoveMembers(const Arguments& arguments, client::Cluster& cluster, Format format) {
-  const auto wanted = ReadMemberships(arguments);
-  if (!wanted) return UsageError(wanted.error());
+  const client::Acls wanted = ReadMemberships(arguments);
   const auto present = client::DescribeAclStore(cluster);
   if (!present) return OperationError(present.error());
   std::vector<metadata::AclFilter> filters;
-  for (const metadata::Acl& each : *wanted) {
+  for (const metadata::Acl& each : wanted) {
     if (!present->Contains(each)) {
       return OperationError(
           {ErrorCode::kNotFound,
@@ -97,11 +90,11 @@ int RemoveMembers(const Arguments& arguments, client::Cluster& cluster, Format f
   Status done = ConfirmLockout(arguments, client::LockoutWarning(cluster, {.removed = filters}));
   const bool dry_run = arguments.Has("--dry-run");
   if (done)
-    done = dry_run ? client::TryAccessChange(cluster, {.removed = *wanted})
+    done = dry_run ? client::TryAccessChange(cluster, {.removed = wanted})
                    : client::DeleteAcls(cluster, filters);
   if (!done) return OperationError(done.error());
-  if (!dry_run) client::AwaitAcl(cluster, *wanted->rbegin(), /*present=*/false);
-  PrintMemberships(format, *wanted, dry_run ? "would be removed" : "removed");
+  if (!dry_run) client::AwaitAcl(cluster, *wanted.rbegin(), /*present=*/false);
+  PrintMemberships(format, wanted, dry_run ? "would be removed" : "removed");
   const std::string group = metadata::PrincipalOfGroup(arguments.Text("NAME"));
   if (!present->Find({.principal = group, .permission = metadata::Permission::kDeny}).empty())
     PrintMessage(fmt::format("note: the DENY ACLs of {} do not apply to former members", group));

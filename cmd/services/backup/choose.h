@@ -19,8 +19,9 @@ struct RestoreChoices {
   bool dry_run = false;
   bool accepts_loss = false;  // also one that the command did not request
   // The contents have no users, so the cluster may well refuse their rights mode as a lock-out.
-  // That is a warning then.
+  // That is a warning then, if the operator accepts it.
   bool users_come_later = false;
+  bool accepts_unenforced_acls = true;  // by having put the cluster into the mode "report"
 };
 
 // The contents with the chosen topics alone, under their new names.

@@ -310,7 +310,7 @@ Status CheckDifferences(Cluster& cluster, const Contents& contents,
 
 // Step 1. Takes the settings out of `contents` where they are not restored.
 Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents,
-                                       const RestoreChoices& choices, Watcher& watcher) {
+                                       RestoreChoices& choices, Watcher& watcher) {
   KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfRestore));
   KRONIKA_TRY(DropValidationIfUnsupported(cluster, contents, watcher));
   KRONIKA_ASSIGN(const auto info, cluster.Describe(std::nullopt));
@@ -347,6 +347,7 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents,
   }
   if (contents.settings.HasQuotasOrGroupConfigs())
     KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfQuotas));
+  KRONIKA_TRY(PlanAclsWhileRightsAreOff(cluster, contents.settings, choices, watcher));
   if (!contents.settings.users.empty()) KRONIKA_TRY(CheckRightToRestoreUsers(cluster));
   KRONIKA_TRY(CheckRightsToRestore(cluster, contents, watcher));
   KRONIKA_TRY(CheckRightsMode(cluster, contents.settings, choices, watcher));
@@ -429,7 +430,7 @@ ConfigMap OwnConfigs(const StoredTopic& topic, const ConfigMap& in_force) {
   return out;
 }
 
-Result<Outcomes> Restore(Cluster& cluster, Contents contents, const RestoreChoices& choices,
+Result<Outcomes> Restore(Cluster& cluster, Contents contents, RestoreChoices choices,
                          Watcher& watcher) {
   WarnIfSchemasAreNotRestored(cluster, contents, choices, watcher);
   if (WarnOfLeftOutStreamsTopics(contents, choices, watcher)) contents.is_incomplete = true;

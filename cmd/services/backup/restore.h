@@ -19,7 +19,7 @@ namespace kronika::backup {
 // What the restored topic has as its own, where its new cluster would give it `in_force`.
 ConfigMap OwnConfigs(const StoredTopic& topic, const ConfigMap& in_force);
 
-Result<Outcomes> Restore(client::Cluster& cluster, Contents contents, const RestoreChoices& choices,
+Result<Outcomes> Restore(client::Cluster& cluster, Contents contents, RestoreChoices choices,
                          Watcher& watcher);
 
 }  // namespace kronika::backup

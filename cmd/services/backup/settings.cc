@@ -3,8 +3,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "base/plural.h"
 #include "cmd/client/admin/configs.h"
 #include "cmd/client/admin/lockout.h"
+#include "cmd/services/backup/migration/copy_check.h"
 #include "cmd/services/backup/survey.h"
 #include "cmd/services/backup/tenants.h"
 
@@ -67,8 +71,12 @@ std::optional<std::string> StricterRightsMode(Cluster& cluster, const Settings& 
   return wanted->second;
 }
 
-Status SetRightsMode(Cluster& cluster, const std::string& mode, bool dry_run) {
-  return client::AlterConfigs(cluster, {}, {{std::string(metadata::kRightsConfig), mode}}, dry_run);
+bool MayLeaveUnenforced(const RestoreChoices& choices) {
+  return choices.users_come_later && choices.accepts_unenforced_acls;
+}
+
+bool AreRightsOff(Cluster& cluster) {
+  return client::DescribeRightsMode(cluster).value_or("") == NameOf(metadata::RightsMode::kOff);
 }
 
 }  // namespace
@@ -89,6 +97,32 @@ Status CheckRightToRestoreUsers(Cluster& cluster) {
   return {};
 }
 
+Status PlanAclsWhileRightsAreOff(Cluster& cluster, Settings& settings, RestoreChoices& choices,
+                                 Watcher& watcher) {
+  if (settings.acls.empty() || !AreRightsOff(cluster)) return {};
+  if (StricterRightsMode(cluster, settings)) {
+    choices.accepts_unenforced_acls = false;
+    return {};
+  }
+  KRONIKA_ASSIGN(const auto present, client::DescribeAcls(cluster, metadata::kAclsAndMemberships));
+  if (!std::ranges::includes(present, settings.acls)) {
+    if (!OnlyOfFirstAdministrator(settings.acls)) {
+      return Fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format("nothing was changed, because the backup has {}, and authorization is off in "
+                      "this cluster: first run `kronika rights enforce`, or `kronika rights "
+                      "report` to store ACLs without enforcing them; or skip users and ACLs with "
+                      "--no-access",
+                      Plural(settings.acls.size(), "ACL")));
+    }
+    watcher.Warn(fmt::format(
+        "the ACLs of the first administrator, {}, are skipped, since authorization is off",
+        settings.acls.begin()->principal));
+  }
+  settings.acls.clear();
+  return {};
+}
+
 Status RestoreSettings(Cluster& cluster, const Settings& settings, Watcher& watcher) {
   for (const auto& [broker, configs] : settings.configs) {
     if (broker == kAllBrokers || cluster.brokers().contains(broker)) {
@@ -101,6 +135,11 @@ Status RestoreSettings(Cluster& cluster, const Settings& settings, Watcher& watc
   KRONIKA_TRY(RestoreUsers(cluster, settings.users, watcher));
   if (const auto warning = client::LockoutWarning(cluster, {.added = settings.acls}))
     watcher.Warn("the backup's ACLs: " + *warning);
+  // The cluster takes ACLs only then. RestoreRightsMode() sets the backup's own mode at the end.
+  if (!settings.acls.empty() && AreRightsOff(cluster) && StricterRightsMode(cluster, settings)) {
+    KRONIKA_TRY(client::SetRightsMode(cluster, std::string(NameOf(metadata::RightsMode::kReport)),
+                                      /*dry_run=*/false));
+  }
   // A cluster that enforces ACLs must not allow more meanwhile than the backup does.
   auto [ordered, granting] = client::SplitByEffect(settings.acls);
   ordered.insert(ordered.end(), granting.begin(), granting.end());
@@ -116,17 +155,21 @@ Status CheckRightsMode(Cluster& cluster, const Settings& settings, const Restore
                        Watcher& watcher) {
   const auto wanted = StricterRightsMode(cluster, settings);
   if (!wanted || *wanted != NameOf(metadata::RightsMode::kEnforce)) return {};
-  const Status tried = SetRightsMode(cluster, *wanted, /*dry_run=*/true);
+  const Status tried = client::SetRightsMode(cluster, *wanted, /*dry_run=*/true);
   if (!tried && tried.error().code != ErrorCode::kInvalidArgument) return tried;
   KRONIKA_ASSIGN(const auto present, client::DescribeAclStore(cluster));
   const client::LockoutRisk risk = client::RiskOfEnforcing(
       present, settings.acls, cluster.options().security, tried.has_value());
   if (risk == client::LockoutRisk::kNone) return {};
-  if (risk == client::LockoutRisk::kCertain && !choices.users_come_later) {
-    return Fail(ErrorCode::kInvalidArgument,
-                "the source enforced ACLs, and `kronika rights enforce` would lock you out here, "
-                "also with its ACLs: connect as a super user or as a user with ALTER and "
-                "ALTER_CONFIGS on the cluster, or skip ACLs and the mode with --no-access");
+  if (risk == client::LockoutRisk::kCertain && !MayLeaveUnenforced(choices)) {
+    return Fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("the source enforced ACLs, and `kronika rights enforce` would lock you out "
+                    "here, also with its ACLs: connect as a super user or as a user with ALTER and "
+                    "ALTER_CONFIGS on the cluster, {}or skip ACLs and the mode with --no-access",
+                    choices.users_come_later
+                        ? "run `kronika rights report` to store the ACLs without enforcing them, "
+                        : ""));
   }
   watcher.Warn(
       "the last step, `kronika rights enforce`, is refused unless you are a super user, or the "
@@ -138,12 +181,12 @@ Status RestoreRightsMode(Cluster& cluster, const Settings& settings, const Resto
                          Watcher& watcher) {
   const auto wanted = StricterRightsMode(cluster, settings);
   if (!wanted) return {};
-  const Status set = SetRightsMode(cluster, *wanted, /*dry_run=*/false);
+  const Status set = client::SetRightsMode(cluster, *wanted, /*dry_run=*/false);
   if (set) return set;
   const std::string text = fmt::format(
       "everything is restored except the authorization mode, which `kronika rights {}` sets: {}",
       *wanted, set.error().text);
-  if (!choices.users_come_later || set.error().code != ErrorCode::kInvalidArgument)
+  if (!MayLeaveUnenforced(choices) || set.error().code != ErrorCode::kInvalidArgument)
     return Fail(set.error().code, text);
   watcher.Warn(text);
   return {};

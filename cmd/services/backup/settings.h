@@ -10,7 +10,13 @@
 
 namespace kronika::backup {
 
-// All but the configs of groups (tenants.h) and the rights mode.
+// A cluster whose rights mode is off takes no ACLs. Unless the backup brings another mode along,
+// this is kInvalidArgument, with the ways out. ACLs that the cluster has already, or that only
+// `kronika format` has made, are taken out of `settings` instead.
+Status PlanAclsWhileRightsAreOff(client::Cluster& cluster, Settings& settings,
+                                 RestoreChoices& choices, Watcher& watcher);
+
+// All but the configs of groups (tenants.h). It raises the rights mode only as far as ACLs need.
 Status RestoreSettings(client::Cluster& cluster, const Settings& settings, Watcher& watcher);
 // Last, because it may take rights from whoever restores. It never lowers the mode.
 Status RestoreRightsMode(client::Cluster& cluster, const Settings& settings,

@@ -284,7 +284,7 @@ Result<Records> ChangeMirrors(const ControllerView& view, Records wanted) {
     out.push_back(std::move(record));
   }
   if (EncodeRecords(out).size() > view.entry_bytes_max) return Refused(kTooLarge);
-  if (!view.has_super_users && LocksOut(view.image, view.caller, out))
+  if (LocksOut(view.image, view.logins, view.caller, out))
     return Refused(std::string(kLockoutRefusal));
   return out;
 }

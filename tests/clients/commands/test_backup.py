@@ -225,6 +225,7 @@ class MissingRights(ClusterTest):
         folder = self.folder / "backup"
         self.cluster.command("topic", "create", "orders", "payroll", "-p", "1")
         self.cluster.command("group", "reset-offsets", "billing", "--topic=orders", "--to-earliest")
+        self.cluster.command("rights", "report")
         self.cluster.command("acl", "add", "--principal=User:ANONYMOUS", "--cluster", "--topic=*", "--group=*", "--operation=all")
         self.cluster.command("rights", "enforce")
         self.refused_without("--topic=payroll --operation=all", "payroll.*may not describe it", "backup", folder)

@@ -38,7 +38,6 @@ class Migration(ClusterTest):
     def check_and_restore(self, source, target):
         """Returns the report and the backup's folder."""
         command(source, "topic", "produce", "large", stdin=LARGE_RECORD)
-        command(source, "acl", "add", "--user=app", "--topic=large", "--operation=read")
         wait_for(lambda: report_of(source)["log_bytes"] >= len(LARGE_RECORD), 30, "the record counts towards the disk needed")
         wait_for(lambda: "not enforced" in texts(report_of(source), "authorization"), 30, "the ACL is reported")
         report = report_of(source)
@@ -53,7 +52,15 @@ class Migration(ClusterTest):
 
         folder = self.folder / self.topic("backup")
         command(source, "backup", folder)
+        for dry_run in (("--dry-run",), ()):
+            refused = target.command("restore", folder, "-r", "1", *dry_run, check=False)
+            self.assertEqual(1, refused.returncode)
+            self.assertRegex(refused.stderr, "authorization is off.*kronika rights report.*--no-access")
+        self.assertNotIn("large", target.command("topic", "list").stdout)
+        target.command("restore", folder, "-r", "1", "--no-access", "--dry-run")
+        target.command("rights", "report")
         self.assertIn("kronika rights enforce", target.command("restore", folder, "-r", "1").stderr)
+        self.assertIn("User:app", target.command("acl", "list").stdout)
         self.assertEqual(INHERITED, backups.own_configs(target, "large"))
         target.command("topic", "produce", "large", stdin=LARGE_RECORD)
         return report, folder
@@ -75,6 +82,8 @@ class Migration(ClusterTest):
         self.assertIn("the source has '5'", advice)
         source.command("topic", "create", "large", "-p", "1")
         self.assertEqual("", texts(report_of(source), "authorization"), "the first administrator's ACLs need no warning")
+        for line in ("rights report", "acl add --user=app --topic=large --operation=read", "rights off"):
+            source.command(*line.split())
         _, folder = self.check_and_restore(source, self.cluster)
 
         logs, properties = self.folder / "logs", self.folder / "server.properties"
@@ -93,6 +102,7 @@ class Migration(ClusterTest):
         source = self.start_kronika({})
         for name in ("open", "secret"):
             source.command("topic", "create", name, "-p", "1")
+        source.command("rights", "report")
         for resource in ("--cluster", "--topic=*", "--group=*"):
             source.command("acl", "add", "--principal=User:ANONYMOUS", resource, "--operation=all")
         source.command("acl", "add", "--principal=User:ANONYMOUS", "--topic=secret", "--operation=describe-configs", "--deny")
@@ -112,6 +122,7 @@ class Migration(ClusterTest):
         command(kafka, "topic", "create", "odd", "-p", "1", "-c", "cleanup.policy=", "-c", "unclean.leader.election.enable=true")
         clients.java("configs", "--bootstrap-server", backups.bootstrap_of(kafka), "--alter", "--entity-type", "users",
                      "--entity-name", "app", "--add-config", "SCRAM-SHA-256=[password=only-for-this-test]")
+        command(kafka, "acl", "add", "--user=app", "--topic=large", "--operation=read")
         report, _ = self.check_and_restore(kafka, target)
         self.assertIn("2 replicas", texts(report, "replicas", "large"))
         self.assertIn("kronika user create", texts(report, "users", "app"))

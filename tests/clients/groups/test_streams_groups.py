@@ -260,6 +260,7 @@ class InternalTopics(SecuredTest):
     """Safety rule K7: they are created as if the member had sent CreateTopics."""
 
     BROKERS = 1
+    RIGHTS = "enforce"
 
     def join(self, **changelog):
         """As a new user with a group and an input of its name."""
@@ -270,7 +271,6 @@ class InternalTopics(SecuredTest):
         self.cluster.add_user(self.name)
         self.cluster.allow(f"User:{self.name}", "read", "group", self.name)
         self.cluster.allow(f"User:{self.name}", "read", "topic", self.name, prefixed=True)
-        self.cluster.set_rights("enforce")
         connection = self.enterContext(self.cluster.connect(user=self.name))
         return root, StreamsMember(connection, self.name, counting(self.name, f"{self.name}-changelog", **changelog))
 

@@ -244,7 +244,8 @@ class Visitors(VisitorTest):
         self.registry.register("a:b", "enum E { A = 0; }", "PROTOBUF")
         form = {"subject": "importing", "type": "PROTOBUF", "text": 'import "e.proto";', "name": "e.proto", "value": "a:b:1"}
         for change, words in (({"value": "a"}, "NAME=SUBJECT:VERSION"), ({"type": "XML"}, "AVRO, PROTOBUF or JSON"),
-                              ({"subject": ""}, "a subject is needed"), ({"text": "message"}, "line 1")):
+                              ({"subject": ""}, "a subject is needed"), ({"subject": "importing "}, "blank"),
+                              ({"text": "message"}, "line 1")):
             status, text = self.ask("register-schema", form | change, self.login)
             self.assertEqual((400, True), (status, words in text), text)
         self.assertEqual(200, self.ask("register-schema", form, self.login)[0])

@@ -13,9 +13,11 @@ import clients
 import results
 from cluster import LONG_FORM, repeats
 from process import run, wait_for
+from schemas import APIS
 from secured_commands import CommandTest
 
 BOTH = ("SCRAM-SHA-256", "SCRAM-SHA-512")
+SECURITY_DISABLED = 54
 
 
 class ThreeBrokers(CommandTest):
@@ -30,8 +32,9 @@ class ThreeBrokers(CommandTest):
             wait_for(lambda mechanism=mechanism: self.logs_in("app", password, mechanism), 30, "the new user logs in")
         self.call("topic create shop.orders -p 3")
         grant = "--user alice --producer --consumer --topic shop. --group shop. --prefix"
-        self.call(f"acl add {grant}")
+        self.assertIn("`kronika rights report`, then `kronika acl add", self.call("rights enforce", user="alice", code=1))
         self.call("rights report")
+        self.call(f"acl add {grant}")
         self.call("rights enforce --dry-run")
         self.call("rights enforce", user="alice", code=1)  # she would lock herself out
         self.assertEqual({"rights": "report"}, self.json("rights show"))
@@ -42,6 +45,43 @@ class ThreeBrokers(CommandTest):
         self.assertIn("kronika acl add", self.call("topic consume shop.orders", user="alice", code=1))
         self.call("rights off")
         self.call("topic consume shop.orders", user="alice")
+
+    def test_with_rights_off_acls_are_only_listed_and_only_for_kronikas_commands(self):
+        denial = "--user alice --topic payroll --operation all --deny"
+        for line in ("rights report", f"acl add {denial}", "user-group add staff alice", "rights off"):
+            self.call(line)
+        own = (f"acl add {denial}", f"acl remove {denial}", "acl add --user-group staff --topic t --producer",
+               "user-group add staff bob", "user-group remove staff alice")
+        for line in (*own, *(f"{line} --dry-run" for line in own), "kafka-acls --list", "kafka-acls --remove --topic payroll --force",
+                     "kafka-acls --add --deny-principal User:alice --topic payroll"):
+            self.assertRegex(self.call(line, code=1), "SECURITY_DISABLED.*`kronika rights report`", line)
+        acl = {"resource_type": 2, "resource_name": "t", "resource_pattern_type": 3, "principal": "User:a", "host": "*",
+               "operation": 3, "permission_type": 3}
+        any_acl = {"resource_type_filter": 1, "pattern_type_filter": 1, "operation": 1, "permission_type": 1}
+        with self.cluster.as_root() as root:
+            answers = (APIS["CreateAcls"].ask(root, creations=[acl])["results"][0],
+                       APIS["DeleteAcls"].ask(root, filters=[any_acl])["filter_results"][0],
+                       APIS["DescribeAcls"].ask(root, **any_acl))
+        self.assertEqual([SECURITY_DISABLED] * 3, [answer["error_code"] for answer in answers])
+        self.assertEqual(["deny"], [acl["permission"] for acl in self.json("acl list --user alice --topic payroll")])
+        self.assertEqual([{"group": "staff", "user": "alice"}], self.json("user-group list"))
+        self.assertIn("the cluster ignores 1 DENY ACL", run(self.words("cluster health"), check=False).stderr)
+        for line in ("rights report", f"acl remove {denial}", "user-group remove staff alice", "rights off"):
+            self.call(line)
+        self.assertNotIn("DENY", run(self.words("cluster health"), check=False).stderr)
+
+    def test_a_user_who_may_only_describe_is_neither_misled_nor_audited_as_a_reader(self):
+        self.call("topic create watched -p 1")
+        self.addCleanup(self.call, "rights off")
+        for line in ("rights enforce", "acl add --user alice --topic watched --operation describe,describe-configs"):
+            self.call(line)
+        self.assertEqual([0], [each["lag_of_slowest"] for each in self.json("topic describe watched")["partitions"]])
+        self.call("topic describe watched", user="alice")
+        self.assertIn("AUTHORIZATION_FAILED", self.call("config list", user="alice", code=1))
+        for broker in range(self.BROKERS):
+            self.call(f"config list --broker {broker + 1}", user="alice", code=1)
+            wait_for(lambda b=broker: 'operation="DESCRIBE_CONFIGS" resource_type="CLUSTER"' in self.cluster.log(b), 30, "the later denial")
+            self.assertNotRegex(self.cluster.log(broker), 'api="Fetch" .* resource="watched"')
 
 
 class EmptyCluster(CommandTest):
@@ -65,6 +105,16 @@ class OpenCluster(CommandTest):
         for option in ("--dry-run", ""):
             self.assertIn("only a super user may restore", self.call(f"restore {self.folder}/backup {option}", user="alice", code=1))
         self.assertNotIn("orders", self.call("topic list"))
+
+    def test_a_restore_skips_only_the_first_administrators_acls_while_rights_are_off(self):
+        folder, first = self.folder / "idle", "--user admin --cluster --topic '*' --group '*' --transactional-id '*' --operation all"
+        self.call(f"backup {folder}")
+        self.assertNotIn("ACLs", run(self.words(f"restore {folder} --dry-run")).stderr, "the cluster has them")
+        for line in ("rights report", f"acl remove {first}", "rights off"):
+            self.call(line)
+        self.assertIn("User:admin, are skipped", run(self.words(f"restore {folder}")).stderr)
+        for line in ("rights report", f"acl add {first}", "rights off"):
+            self.call(line)
 
     def test_a_restore_that_could_not_enforce_acls_creates_nothing(self):
         folder = self.folder / "enforced"
@@ -197,14 +247,39 @@ class OneBroker(CommandTest):
                 ("--topic t --producer", "a principal is required"), ("--user u --producer", "a resource is required"),
                 ("--user u --topic t", "an operation is required"),
                 ("--user u --topic 't*' --producer", "--prefix"), ("--user u --topic a,b --producer", "once for each"),
-                ("--user u --topic '' --prefix --producer", "not a valid topic name"),
+                ("--user u --topic '' --prefix --producer", "is empty"),
+                ("--user 'u ' --topic t --producer", "blank"), ("--user u --group ' g' --consumer", "blank"),
+                ("--user 'u*' --topic t --producer", "not as a wildcard"), ("--user-group '*' --topic t --producer", "not as a wildcard"),
+                ("--user Group:g --topic t --producer", "--user-group"), ("--user u --topic '*' --prefix --producer", "wildcard"),
                 ("--user u --group g --operation write", "takes the operations"),
                 ("--user User:u --topic t --producer", "without 'User:'"), ("--principal user:u --topic t --producer", "User:NAME"),
                 ("--user u --topic t --producer --host client.example", "--host takes an IP address, a range"),
                 ("--user u --topic t --operation any", "unknown operation"),
                 ("--user u --topic t --producer --deny", "--deny requires")):
             self.assertIn(cause, self.call(f"acl add {words}", code=2))
+        for words in ("Group:g alice", "'g ' alice", "g 'alice '", "g '*'", "g User:alice", "g Group:other"):
+            self.call(f"user-group add {words}", code=2)
+        for line, cause in (("acl add --user-group shpo --topic t --producer", "Group:shpo has no members"),
+                            ("acl add --user-group shpo --topic t --producer --dry-run", "Group:shpo has no members"),
+                            ("kafka-acls --add --deny-principal Group:shpo --topic t", "Group:shpo has no members"),
+                            ("kafka-acls --add --deny-principal Group:* --topic t", "not as a wildcard"),
+                            ("kafka-acls --add --deny-principal User:u --topic fine --topic t.*", "wildcard")):
+            self.assertIn(cause, self.call(line, code=1))
         self.assertEqual(before, self.json("acl list"))
+
+    def test_the_protocol_takes_a_deny_that_matches_nothing_and_health_names_it(self):
+        def warnings():
+            return run(self.words("cluster health"), check=False).stderr
+        self.cluster.allow("User:loose", "read", "topic", "hr.*")
+        self.cluster.allow("User:loose", "delete", "cluster", deny=True)
+        self.assertNotIn("denies nothing", warnings())
+        self.cluster.allow("Group:*", "read", "topic", "wages", deny=True)
+        self.cluster.allow("User:loose", "read", "topic", "hr.*", deny=True)
+        self.assertRegex(warnings(), r"Group:\* on LITERAL TOPIC wages' denies nothing")
+        self.assertRegex(warnings(), r"User:loose on LITERAL TOPIC hr\.\*' denies nothing")
+        for words in ("--principal Group:* --topic wages", "--user loose --topic hr.*"):
+            self.call(f"acl remove {words} --operation read --deny")
+        self.assertNotIn("denies nothing", warnings())
 
     def test_a_mistyped_revocation_is_told(self):
         def notes(line):

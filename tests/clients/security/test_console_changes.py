@@ -48,10 +48,11 @@ class Visitors(VisitorTest):
         self.submit("life has 3 partitions")
         self.expect_rows(["0"] * 3, "Partitions", "End offset")
         self.use("Records")
-        self.fill("Write record", "abc", TAB, MARKUP, TAB, "trace=a=b", TAB)
+        self.fill("Write record", "abc", TAB, MARKUP, TAB, "trace = a=b", TAB)
         self.submit("offset 0 in partition 0")  # murmur2 of "abc" is 479470107
         self.expect_rows([("abc", MARKUP)], "Records", "Key", "Value")
-        self.assertEqual("a=b", self.view("record", topic="life", partition=0, at=0)["headers"][0]["value"]["text"])
+        (header,) = self.view("record", topic="life", partition=0, at=0)["headers"]
+        self.assertEqual(("trace", "a=b"), (header["key"]["text"], header["value"]["text"]))
         for partition in range(3):  # one for each leader
             self.view("write-record", topic="life", partition=partition, key="k", tombstone=1, confirm="life")
         self.assertNotIn("value", self.view("record", topic="life", partition=2, at=0))
@@ -339,6 +340,19 @@ class Visitors(VisitorTest):
         self.fill("Edit", "\ue003")  # Backspace
         self.submit("The quota was removed")
         self.expect_text("No quota was found")
+
+    def test_what_can_match_nobody_is_refused(self):
+        self.open("acls")
+        acl = {"principal": "User:carol", "type": "TOPIC", "name": "hr", "pattern": "LITERAL", "operation": "READ", "permission": "DENY"}
+        quota = {"quota": "producer_byte_rate", "value": "1000"}
+        for route, pairs, cause in (
+                ("add-acl", acl | {"name": "shop.*", "pattern": "PREFIXED"}, "wildcard"), ("add-acl", acl | {"name": "hr.*"}, "wildcard"),
+                ("add-acl", acl | {"name": "*", "pattern": "PREFIXED"}, "wildcard"), ("add-acl", acl | {"name": "hr "}, "blank"),
+                ("add-acl", acl | {"principal": "User:carol "}, "blank"), ("add-acl", acl | {"principal": "Group:shpo"}, "no members"),
+                ("add-acl", {"type": "USER_GROUP", "name": "Group:payments", "principal": "User:carol"}, "without 'Group:'"),
+                ("set-quota", quota | {"user": "shop "}, "blank"), ("set-quota", quota | {"user": "Group:payments"}, "no quotas")):
+            status, text = self.change(route, **pairs)
+            self.assertEqual((400, True), (status, cause in text), (pairs, text))
 
     def test_a_topic_policy_is_set_changed_and_removed(self):
         self.open("broker", broker=1, filter="topic.policy")

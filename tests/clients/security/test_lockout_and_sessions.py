@@ -32,12 +32,28 @@ class LastAdministrator(CommandTest):
             wait_for(lambda line=line: re.search(line, self.cluster.log(0)), 30, f"the audit line of {api}")
         self.assertEqual(1, self.cluster.log(0).count('event=refused principal="User:chief" address="127.0.0.1" api="DeleteAcls"'))
         self.assertTrue(self.logs_in("chief", self.cluster.password("chief")))
-        self.call("acl add --user-group ops --cluster --operation all", user="chief")
         self.call("user-group add ops deputy", user="chief")
+        self.call("acl add --user-group ops --cluster --operation all", user="chief")
         self.call("acl remove --user chief --yes --force", user="chief")
         self.call("user-group remove ops deputy --force", user="deputy", code=1)
         self.call("config set kronika.lockout.protection=false", user="deputy")
         self.call("user-group remove ops deputy --force", user="deputy")
+
+
+class OnlyCertificates(CommandTest):
+    PROTOCOLS = ("SSL",)
+    RIGHTS = "enforce"
+
+    def test_a_password_that_no_listener_accepts_does_not_count(self):
+        right = "--user CN=chief --cluster --operation all"
+        self.call(f"acl add {right}", listener="SSL")
+        self.assertIn("User:admin", self.call("acl list --cluster", listener="SSL"))
+        self.cluster.stop()
+        self.cluster.configure(0, super_users="[]")
+        self.cluster.start()
+        for option in ("--dry-run", "--force"):
+            said = self.call(f"acl remove {right} {option}", user="chief", listener="SSL", code=1)
+            self.assertIn("kronika.lockout.protection=false", said)
 
 
 class KeptSessions(CommandTest):

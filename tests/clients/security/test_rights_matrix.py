@@ -98,6 +98,7 @@ class Matrix(ClusterTest):
         authority = cls.cluster.authority
         cls.tls = {user: authority.context(authority.issue(f"CN={user}")) for user in ("root", "alice")}
         cls.stage = Stage(cls.connect("root"))
+        cls.cluster.set_rights("report")
         made = cls.stage.ask("CreateAcls", creations=[acl for caller in CALLERS for acl in acls_of(caller)])
         assert not any(each["error_code"] for each in made["results"]), made
         cls.stage.settle()
@@ -152,11 +153,12 @@ class Matrix(ClusterTest):
         # These would use up what "other" has.
         runs = {title: run for title, run in RUNS.items()
                 if run[0].api not in ("DeleteRecords", "CreatePartitions", "DeleteGroups")}
+        shared = {title: run for title, run in runs.items() if not run[0].api.endswith("Acls")}  # "off" refuses these
         told = {}
-        for mode in ("off", "report"):
+        for mode, chosen in (("off", shared), ("report", runs)):
             self.cluster.set_rights(mode)
-            told[mode] = {title: self.answers(*run, ["nothing"]) for title, run in runs.items()}
-        self.assertEqual(told["off"], told["report"])
+            told[mode] = {title: self.answers(*run, ["nothing"]) for title, run in chosen.items()}
+        self.assertEqual(told["off"], {title: told["report"][title] for title in shared})
         wanted = {case.api for case, _ in runs.values() if needs_of(case.api)} - LISTS
         wait_for(lambda: set(re.findall(r'event=would_deny .* api="(\w+)"', self.cluster.log(0))) == wanted, 30, "each API is reported")
 

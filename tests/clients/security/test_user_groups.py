@@ -65,11 +65,6 @@ class UserGroups(CommandTest):
         self.assertIn("already exists", self.call("topic create unseen --if-not-exists", user="carol"))
         self.assertIn("unseen", self.call("topic list"))
 
-    def test_a_group_that_is_denied_as_a_user_is_noted(self):
-        denial = "--user Group:payments --topic mistaken --operation write --deny"
-        self.addCleanup(self.call, f"acl remove {denial}")
-        self.assertIn("--user-group", run(self.words(f"acl add {denial}")).stderr)
-
     def test_a_change_of_members_applies_to_an_open_connection_and_any_deny_wins(self):
         alice = self.enterContext(self.cluster.connect(self.leader_of_new("pay"), user="alice"))
         self.call("acl add --user-group payments --topic pay --operation write")

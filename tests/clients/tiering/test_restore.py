@@ -202,8 +202,7 @@ class FromGarage(unittest.TestCase):
         self.assertEqual(3, len(partition["replicas"]))
 
     def test_all_disks_are_wiped(self):
-        old, new = self.start(3), self.start()
-        one, history = ("-r", "1"), self.folder / "history"
+        old, new, one, history = self.start(3), self.start(), ("-r", "1"), self.folder / "history"
         create(old, "proof", partitions=2)
         create(old, "prices", COMPACTED)
         create(old, "payments")
@@ -211,6 +210,7 @@ class FromGarage(unittest.TestCase):
         fill(old, "prices", 500)
         old.command("verify", "run", "--topic=proof", "--seconds=1", "--rate=2000", f"--history={history}")
         fill(old, "prices", 100, keys=20)
+        old.command("rights", "report")
         old.command("acl", "add", "--user=app", "--topic=proof", "--operation=read")
         old.command("group", "reset-offsets", "workers", "--share", "--topic=proof", "--to-offset=3")
         backups.commit(old, "billing", "proof", {0: 10, 1: 20})
@@ -370,21 +370,21 @@ class FromGarage(unittest.TestCase):
 
     @long_form
     def test_surveys_need_no_password_and_a_restore_locks_nobody_out(self):
-        old, new = self.start(3, kind=Secured, protocols=("SASL_SSL", "SSL")), self.start()
+        old, new, one = self.start(3, kind=Secured, protocols=("SASL_SSL", "SSL")), self.start(), ("-r", "1")
         old.add_user("alice")
         old.set_rights("enforce")
         create(old, "orders", partitions=3)
         old.command("topic", "produce", "orders", stdin="one\n")
         old.command("group", "reset-offsets", "billing", "--topic=orders", "--to-latest")
-        self.await_plan(new, "adopted", "offsets are restored from that metadata backup", "user create` .*lacks: .*alice",
-                        words=("-r", "1"))
-        self.assertIn("kronika rights enforce", self.restore(new, "-r", "1").stderr)
+        wait_for(lambda: "run `kronika rights report`" in self.restore(new, "--dry-run", *one, check=False).stderr, 60, "a refusal")
+        new.command("rights", "report")
+        self.await_plan(new, "adopted", "offsets are restored from that metadata backup", "user create` .*lacks: .*alice", words=one)
+        self.assertIn("kronika rights enforce", self.restore(new, *one).stderr)
         self.assertEqual(values(new, "orders"), ["one"])
 
     @long_form
     def test_surveys_go_on_without_a_leader_and_delay_no_stop(self):
-        old, new = self.start(3), self.start()
-        one = ("-r", "1")
+        old, new, one = self.start(3), self.start(), ("-r", "1")
         old.command("topic", "create", "single", "-p", "3", *one)
         self.await_uploads(old, new, one)
         self.assertEqual(list(old.dir.rglob("__consumer_offsets*")), [])

@@ -37,7 +37,7 @@ class AccessTest : public testing::Test {
   std::optional<RefusalCode> Change(const AccessChange& change) {
     ControllerView view = world_.View();
     view.caller = caller_;
-    view.has_super_users = has_super_users_;
+    view.logins = logins_;
     const AccessPlan plan = ChangeAccess(view, {&change, 1}).value();
     world_.Must(plan.records);
     return Code(plan.results[0].refusal);
@@ -73,7 +73,7 @@ class AccessTest : public testing::Test {
 
   World world_ = World::Registered(1);
   Caller caller_{"User:alice", "10.0.0.1"};
-  bool has_super_users_ = false;
+  LoginMethods logins_{.passwords = {ScramMechanism::kSha256}, .external = true};
 };
 
 TEST_F(AccessTest, NothingOfItIsDecidedBeforeVersion3) {
@@ -231,8 +231,31 @@ TEST_F(AccessTest, AnotherAdministratorCountsOnlyIfItCanLogIn) {
   caller_ = {.principal = "User:carol", .address = "192.0.2.7", .groups = {"Group:ops"}};
   EXPECT_FALSE(Change(VerifierRemoved{"bob"})) << "the caller has a token";
   EXPECT_EQ(Change(AclFilter{.principal = "Group:ops"}), kPolicyViolation);
-  has_super_users_ = true;
+  logins_.super_users = {"User:CN=root"};
   EXPECT_FALSE(Change(AclFilter{.principal = "Group:ops"}));
+}
+
+TEST_F(AccessTest, APasswordCountsOnlyIfAListenerOffersItsMechanism) {
+  EnforceWithAlice();
+  Acl of_bob = OnCluster(Operation::kAll).acl;
+  of_bob.principal = "User:bob";
+  world_.Must({AclAdded{of_bob}, User("bob", ScramMechanism::kSha512)});
+  EXPECT_EQ(Change(AclFilter{.principal = "User:alice"}), kPolicyViolation);
+  logins_.passwords.insert(ScramMechanism::kSha512);
+  EXPECT_FALSE(Change(AclFilter{.principal = "User:alice"}));
+}
+
+TEST_F(AccessTest, ASuperUserCountsOnlyIfItCanLogIn) {
+  EnforceWithAlice();
+  logins_.external = false;
+  logins_.super_users = {"User:root", std::string(kAnonymous)};
+  EXPECT_EQ(Change(AclFilter{}), kPolicyViolation);
+  world_.Must({User("root")});
+  EXPECT_FALSE(Change(AclFilter{}));
+  caller_ = {.principal = "User:root", .super_user = true};
+  EXPECT_EQ(Change(VerifierRemoved{"root"}), kPolicyViolation);
+  logins_.anonymous = true;
+  EXPECT_FALSE(Change(VerifierRemoved{"root"}));
 }
 
 TEST_F(AccessTest, AnIdenticalPasswordIsNoRecord) {

@@ -89,17 +89,6 @@ bool CarriesEnforcement(const Settings& settings) {
   return mode != all->second.end() && mode->second == "enforce";
 }
 
-// `kronika format` creates these in every cluster, also in one that never uses authorization.
-bool OnlyOfFirstAdministrator(const client::Acls& acls) {
-  constexpr std::size_t kResourceTypes = 4;
-  return acls.size() == kResourceTypes && std::ranges::all_of(acls, [&](const metadata::Acl& acl) {
-           const bool of_cluster = acl.type == metadata::ResourceType::kCluster;
-           return acl == metadata::Acl{.type = acl.type,
-                                       .name = of_cluster ? acl.name : "*",
-                                       .principal = acls.begin()->principal};
-         });
-}
-
 void CheckCopiedAcls(const Settings& settings, const TargetFacts& target, Differences& out) {
   for (const metadata::Acl& acl : settings.acls) {
     if (acl.principal.starts_with(metadata::kGroupPrefix)) {
@@ -122,12 +111,23 @@ void CheckCopiedAcls(const Settings& settings, const TargetFacts& target, Differ
   if (target.enforces_acls || CarriesEnforcement(settings)) return;
   out.try_emplace(
       {Severity::kWarning, "authorization", "cluster",
-       fmt::format("{} will be {} but not enforced, so every client has full access; run `kronika "
-                   "rights report` to log what would be denied, then `kronika rights enforce`",
+       fmt::format("{} will be {} but not enforced, so every client has full access until you run "
+                   "`kronika rights enforce`; the mode `report`, which a cluster needs to take "
+                   "them, only logs what would be denied",
                    Plural(settings.acls.size(), "ACL"), target.mirrors ? "copied" : "restored")});
 }
 
 }  // namespace
+
+bool OnlyOfFirstAdministrator(const client::Acls& acls) {
+  constexpr std::size_t kResourceTypes = 4;
+  return acls.size() == kResourceTypes && std::ranges::all_of(acls, [&](const metadata::Acl& acl) {
+           const bool of_cluster = acl.type == metadata::ResourceType::kCluster;
+           return acl == metadata::Acl{.type = acl.type,
+                                       .name = of_cluster ? acl.name : "*",
+                                       .principal = acls.begin()->principal};
+         });
+}
 
 void CheckCopy(const Contents& contents, const TargetFacts& target, Differences& out) {
   for (const StoredTopic& topic : contents.topics) CheckCopiedTopic(topic, target, out);

@@ -21,6 +21,9 @@ struct TargetFacts {
   bool mirrors = false;                    // the advice is for `kronika mirror create`
 };
 
+// `kronika format` creates these in every cluster, also in one that never uses authorization.
+bool OnlyOfFirstAdministrator(const client::Acls& acls);
+
 // The topics have passed AdaptConfigs().
 void CheckCopy(const Contents& contents, const TargetFacts& target, Differences& out);
 

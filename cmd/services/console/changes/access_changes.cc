@@ -4,8 +4,8 @@
 #include <cmath>
 
 #include "base/text/parse_number.h"
-#include "cmd/cli/acl_words.h"
 #include "cmd/client/admin/access.h"
+#include "cmd/client/admin/lockout.h"
 #include "cmd/client/admin/quotas.h"
 #include "cmd/services/console/changes.h"
 #include "metadata/acl/acl_store.h"
@@ -79,10 +79,7 @@ Status RefuseLockout(const Question& question, Inquiry& inquiry, const metadata:
 
 Status AddAcl(const Question& question, Inquiry& inquiry, Json&) {
   KRONIKA_ASSIGN(const auto acl, ReadFormAcl(question.form));
-  if (!cmd::OperationsOf(acl.type).contains(acl.operation))
-    return Fail(ErrorCode::kInvalidArgument,
-                fmt::format("{} does not apply to a {}; choose another operation",
-                            NameOf(acl.operation), NameOf(acl.type)));
+  KRONIKA_TRY(client::CheckNewAcls(inquiry.cluster(), {acl}));
   KRONIKA_TRY(RefuseLockout(question, inquiry, acl, /*adds=*/true));
   return client::CreateAcls(inquiry.cluster(), {acl});
 }
@@ -105,6 +102,7 @@ Status SetQuota(const Question& question, Inquiry& inquiry, Json&) {
   if (change.key.entity == metadata::QuotaEntity{})
     return Fail(ErrorCode::kInvalidArgument, "specify a user, a client id or an IP address");
   if (const auto text = PairValue(form, "value")) {
+    KRONIKA_TRY(client::CheckNewQuota(change.key.entity));
     change.value = ParseWhole<double>(*text);
     if (!change.value || !std::isfinite(*change.value) || *change.value <= 0)
       return Fail(ErrorCode::kInvalidArgument, "the limit must be a number above 0");

@@ -1,13 +1,13 @@
 // What people type into dialogs: headers, and configs with units.
 
-// Lines NAME=VALUE or NAME: VALUE. Returns { pairs } or { error }.
+// Lines NAME=VALUE or NAME: VALUE; blanks around either part are dropped. Returns { pairs } or { error }.
 export function parseHeaders(text) {
   const pairs = [];
   for (const line of text.split("\n").filter((each) => each.trim())) {
     // A name may contain a colon, and a value an equals sign.
     const parts = line.match(/^([^=:]+): +(.*)/s) ?? line.match(/^([^=]+)=(.*)/s) ?? line.match(/^([^=:]+):(.*)/s);
     if (!parts) return { error: `The header '${line}' needs a name and a value: write name=value or name: value.` };
-    pairs.push(parts.slice(1));
+    pairs.push(parts.slice(1).map((part) => part.trim()));
   }
   return { pairs };
 }

@@ -18,9 +18,6 @@ const setQuota = (names, quota, limit) =>
   askToChange("set-quota", {}, [...names, ["quota", quota], ["value", limit ? expandUnits(quota, limit) : null]]);
 
 function addQuota({ quota, limit, ...fields }) {
-  // ACLs are written this way, but such a quota would match nobody.
-  if (fields.user.startsWith("User:") || Object.values(fields).includes("*"))
-    return { error: `Write the name without "User:", and ${DEFAULT} instead of *.` };
   const names = Object.entries(fields).map(([type, name]) => [type, name === DEFAULT ? "" : name || null]);
   return setQuota(names, quota, limit);
 }

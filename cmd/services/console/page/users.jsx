@@ -57,7 +57,7 @@ const ACL_COLUMNS = [
 ];
 
 const MODES = {
-  off: "Authorization is off: ACLs have no effect.",
+  off: "Authorization is off: ACLs have no effect and cannot be changed. To prepare them, run `kronika rights report`.",
   report: "Authorization is in report mode: requests that the ACLs would deny are logged and allowed.",
   enforce: "Authorization is enforced. Super users need no ACL.",
 };

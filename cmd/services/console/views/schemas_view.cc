@@ -6,6 +6,7 @@
 #include "cmd/client/registry/registry_client.h"
 #include "cmd/schema/text_diff.h"
 #include "cmd/services/console/changes.h"
+#include "metadata/acl/unmatchable.h"
 
 namespace kronika::web {
 namespace {
@@ -152,6 +153,7 @@ Status ShowTopicSchemas(const Question& question, Inquiry& inquiry, Json& out) {
 }
 
 Status CheckSchema(const Question& question, Inquiry& inquiry, Json& out) {
+  KRONIKA_TRY(metadata::CheckNoOuterBlanks("subject", question.form.subject));
   KRONIKA_ASSIGN(const auto schema, SchemaOf(question.form));
   KRONIKA_ASSIGN(const auto registry, RegistryOf(inquiry));
   KRONIKA_ASSIGN(const auto verdict,
@@ -163,6 +165,7 @@ Status CheckSchema(const Question& question, Inquiry& inquiry, Json& out) {
 }
 
 Status RegisterSchema(const Question& question, Inquiry& inquiry, Json& out) {
+  KRONIKA_TRY(metadata::CheckNoOuterBlanks("subject", question.form.subject));
   KRONIKA_ASSIGN(const auto schema, SchemaOf(question.form));
   KRONIKA_ASSIGN(const auto registry, RegistryOf(inquiry, Purpose::kChange));
   KRONIKA_ASSIGN(const auto id,
