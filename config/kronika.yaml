@@ -204,6 +204,10 @@ data_dir: /var/lib/kronika
 # (text; a claim, or a path such as realm_access.roles)
 # oauth_groups_claim:
 
+# Separator of the groups if that claim is a string; none: it is one group. Empty: a string that may
+# hold several groups refuses the token. (text; punctuation such as a comma, space or none)
+# oauth_groups_delimiter:
+
 # Keys used to verify Kerberos tickets. The file is read for each login. (text; a keytab file)
 # kerberos_keytab:
 

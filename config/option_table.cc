@@ -250,8 +250,8 @@ constexpr OptionDefinition kTable[] = {
     {"allow_insecure", "list", "false",
      "true, false, or names of listeners, peer, admin, registry, listeners",
      "Ports that may accept connections from other machines without encryption or authentication. "
-     "The word listeners allows all ports, but admin and registry then admit without a login only "
-     "those whom a Kafka listener does.",
+     "The word listeners allows all ports but peer; admin and registry then admit without a login "
+     "only those whom a Kafka listener does.",
      &SetAllowInsecure},
     {"listener_protocols", "list", "", "NAME:PROTOCOL",
      "Security protocol of each listener: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. A listener "
@@ -340,7 +340,11 @@ constexpr OptionDefinition kTable[] = {
     {"oauth_groups_claim", "text", "", "a claim, or a path such as realm_access.roles",
      "OAuth token claim that lists the user's groups, which ACLs can name as Group:NAME. Empty: "
      "none.",
-     &SetText<&Options::oauth_groups_claim>},
+     &SetOauthGroupsClaim},
+    {"oauth_groups_delimiter", "text", "", "punctuation such as a comma, space or none",
+     "Separator of the groups if that claim is a string; none: it is one group. Empty: a string "
+     "that may hold several groups refuses the token.",
+     &SetOauthGroupsDelimiter},
     {"kerberos_keytab", "text", "", "a keytab file",
      "Keys used to verify Kerberos tickets. The file is read for each login.", &SetKerberosKeytab},
     {"kerberos_principal", "text", "", "SERVICE/HOST@REALM",
@@ -472,7 +476,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 81);
+static_assert(std::size(kTable) == 82);
 
 }  // namespace
 

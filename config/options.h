@@ -148,6 +148,7 @@ struct Options {
   std::vector<std::string> oauth_algorithms;
   std::string oauth_principal_claim;
   std::string oauth_groups_claim;
+  std::string oauth_groups_delimiter;
   KerberosOptions kerberos;
   std::string delegation_token_secret_file;
   std::vector<std::string> super_users;  // "User:NAME"
@@ -161,6 +162,7 @@ struct Options {
   metadata::ConfigMap broker_defaults;
   // The protective settings of a server.properties (kafka_settings.h), each with its way out.
   metadata::ConfigMap lost_protections;
+  metadata::ConfigMap lost_protection_values;  // as the file has them
 
   SecurityProtocol ProtocolOf(std::string_view listener) const;
   // The listener's own entry, else for the protocol SSL the entry "".

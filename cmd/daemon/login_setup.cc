@@ -15,7 +15,8 @@ broker::TokenRules TokenRulesOf(const config::Options& options) {
           .audiences = options.oauth_expected.audiences,
           .algorithms = options.oauth_algorithms,
           .principal_claim = options.oauth_principal_claim,
-          .groups_claim = options.oauth_groups_claim};
+          .groups_claim = options.oauth_groups_claim,
+          .groups_delimiter = options.oauth_groups_delimiter};
 }
 
 Result<std::unique_ptr<broker::KerberosAcceptor>> OpenKerberos(const config::Options& options) {

@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::int64_t kNowMs = 1'000'000;
 constexpr const char* kHeader = R"({"alg":"RS256","kid":"k"})";
-constexpr const char* kClaims = R"({"iss":"i","aud":["x","a"],"sub":"alice","nbf":9,"exp":2e3})";
+constexpr const char* kClaims =
+    R"({"iss":"i","aud":["x","a"],"sub":"alice","nbf":9,"exp":2e3,"g":{"h":"x,y"}})";
 
 std::string Encode(std::string_view bytes) {
   std::string text = ToBase64(bytes);
@@ -42,8 +43,11 @@ std::vector<std::string> Seeds() {
 }
 
 void Run(std::string_view input) {
-  static const broker::TokenRules rules{
-      .issuer = "i", .audiences = {"a"}, .algorithms = {"RS256", "PS256", "ES256"}};
+  static const broker::TokenRules rules{.issuer = "i",
+                                        .audiences = {"a"},
+                                        .algorithms = {"RS256", "PS256", "ES256"},
+                                        .groups_claim = "g.h",
+                                        .groups_delimiter = ","};
   static const broker::SigningKeys keys = broker::ParseSigningKeys(KeySet(), rules).value().keys;
   if (input.empty()) return;
   const std::string_view text = input.substr(1);

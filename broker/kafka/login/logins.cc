@@ -70,8 +70,9 @@ CallerPtr Logins::CallerOf(const net::Peer& peer) {
   const bool enforced = realm_.services.metadata->Image()->rights == metadata::RightsMode::kEnforce;
   if ((named || enforced) && !caller->super_user && realm_.IsBehind()) return nullptr;
   if (named) {
-    realm_.Trace(AuditEvent::kLogin, peer,
-                 {.principal = caller->principal, .mechanism = "certificate"});
+    realm_.Trace(
+        AuditEvent::kLogin, peer,
+        {.principal = caller->principal, .mechanism = "certificate", .admitted = caller.get()});
   }
   return callers_[peer.id] = caller;
 }

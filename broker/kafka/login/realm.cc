@@ -67,11 +67,17 @@ std::string_view Realm::WhyRevoked(const Credential& credential) const {
 }
 
 void Realm::Trace(AuditEvent event, const net::Peer& peer, const LoginTrace& trace) const {
+  const std::string groups =
+      trace.admitted == nullptr
+          ? ""
+          : DescribeSessionGroups(services.metadata->Image()->acls, trace.admitted->principal,
+                                  trace.admitted->groups);
   services.audit->Write(event, {{"principal", trace.principal},
                                 {"address", peer.host},
                                 {"listener", peer.listener},
                                 {"mechanism", trace.mechanism},
                                 {"token", trace.token},
+                                {"groups", groups},
                                 {"reason", trace.reason}});
 }
 

@@ -40,7 +40,8 @@ struct LoginTrace {
   std::string_view principal = {};
   std::string_view mechanism = {};
   std::string_view reason = {};
-  std::string_view token = {};  // the id of a delegation token
+  std::string_view token = {};                 // the id of a delegation token
+  const metadata::Caller* admitted = nullptr;  // whose groups are shown
 };
 
 inline constexpr std::string_view kBehindReason =

@@ -182,9 +182,11 @@ void SaslSession::Accept(ExchangeStep step) {
   const std::int64_t lifetime_ms = LifetimeMs(credential_);
   expires_.reset();
   if (lifetime_ms > 0) expires_ = Now() + milliseconds(lifetime_ms);
-  realm_.Trace(
-      AuditEvent::kLogin, peer_,
-      {.principal = caller_->principal, .mechanism = mechanism_, .token = TokenIdOf(credential_)});
+  realm_.Trace(AuditEvent::kLogin, peer_,
+               {.principal = caller_->principal,
+                .mechanism = mechanism_,
+                .token = TokenIdOf(credential_),
+                .admitted = caller_.get()});
   net::Outcome outcome = Message(step.reply, lifetime_ms);
   // The client speaks last in GSSAPI, and would take an empty frame for its next response.
   if (bare_messages_ && mechanism_ == "GSSAPI") outcome = {.bare = true};

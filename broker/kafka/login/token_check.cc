@@ -17,8 +17,9 @@ extern "C" {
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <span>
 
-#include "base/text/split.h"
+#include "base/text/claim_path.h"
 #include "metadata/acl/acl.h"
 
 namespace kronika::broker {
@@ -160,35 +161,95 @@ std::optional<std::int64_t> Milliseconds(const json_t* seconds) {
   return static_cast<std::int64_t>(std::clamp(json_number_value(seconds), 0.0, 1e12) * 1000);
 }
 
-// A claim of exactly that name comes first, because names that are URLs contain dots too.
-// A path that leads through anything but objects gives the value false.
-const json_t* FindNestedClaim(const json_t* claims, const std::string& path) {
-  if (const json_t* whole = json_object_get(claims, path.c_str())) return whole;
-  for (const std::string_view name : SplitAt(path, '.')) {
-    if (claims != nullptr && !json_is_null(claims) && !json_is_object(claims)) return json_false();
-    claims = json_object_get(claims, std::string(name).c_str());
+struct FoundClaims {
+  std::vector<const json_t*> values;
+  bool is_blocked = false;  // one reading of the path leads through a value that is no object
+};
+
+// Tries each dot both as a separator and as a part of a name, since URLs and client ids have dots.
+void FindClaims(const json_t* value, std::span<const ClaimStep> path, FoundClaims& found) {
+  if (value == nullptr || json_is_null(value)) return;
+  if (path.empty()) return found.values.push_back(value);
+  found.is_blocked = found.is_blocked || !json_is_object(value);
+  std::string name;
+  for (std::size_t i = 0; i < path.size() && (i == 0 || path[i].may_join_previous); ++i) {
+    name += (i == 0 ? "" : ".") + path[i].name;
+    FindClaims(json_object_get(value, name.c_str()), path.subspan(i + 1), found);
   }
-  return claims;
+}
+
+// Microsoft Entra ID leaves out a long list, and says so (OpenID Connect, 5.6.2).
+bool IsLeftOut(const json_t* claims, const ClaimPath& path) {
+  FoundClaims elsewhere;
+  FindClaims(json_object_get(claims, "_claim_names"), path, elsewhere);
+  if (!elsewhere.values.empty() || elsewhere.is_blocked) return true;
+  const json_t* marker = json_object_get(claims, "hasgroups");
+  return path.size() == 1 && path.front().name == "groups" && marker != nullptr &&
+         !json_is_false(marker) && Text(marker) != "false";
+}
+
+// An entry that is no string gives an empty name, as does a value that is no list.
+std::vector<std::string> NamesInList(const json_t* list) {
+  if (!json_is_array(list)) return {""};
+  std::vector<std::string> names;
+  for (std::size_t i = 0; i < json_array_size(list); ++i)
+    names.emplace_back(Text(json_array_get(list, i)));
+  return names;
+}
+
+constexpr std::string_view kClaimBlanks = " \t\r\n";
+
+std::string_view WithoutClaimBlanks(std::string_view text) {
+  text.remove_prefix(std::min(text.find_first_not_of(kClaimBlanks), text.size()));
+  return text.substr(0, text.find_last_not_of(kClaimBlanks) + 1);
+}
+
+// "Sales, Europe" may be one group or two, which only the operator knows.
+Result<std::vector<std::string>> NamesInString(std::string_view text, const TokenRules& rules) {
+  text = WithoutClaimBlanks(text);
+  if (text.starts_with('[') || text.starts_with('{') || text.starts_with('"'))
+    return NamesInList(Parse(text).get());
+  std::string_view delimiter = rules.groups_delimiter;
+  if (delimiter.empty() && text.find_first_of(",;| \t\r\n") != std::string_view::npos) {
+    return Denied(
+        fmt::format("its {} is a string that may hold several groups; set oauth_groups_delimiter",
+                    rules.groups_claim));
+  }
+  if (delimiter == "none") delimiter = "";
+  if (delimiter == "space") delimiter = " ";
+  std::vector<std::string> names;
+  while (!text.empty()) {
+    const std::string_view part = delimiter.empty() ? text : text.substr(0, text.find(delimiter));
+    text.remove_prefix(std::min(text.size(), part.size() + delimiter.size()));
+    if (const auto name = WithoutClaimBlanks(part); !name.empty()) names.emplace_back(name);
+  }
+  return names;
 }
 
 // A group that is left out could be one with a DENY ACL, so anything unclear refuses the token.
-Result<std::vector<std::string>> ReadTokenGroups(const json_t* claims, const std::string& name) {
+Result<std::vector<std::string>> ReadTokenGroups(const json_t* claims, const TokenRules& rules) {
+  const std::string& claim = rules.groups_claim;
   std::vector<std::string> groups;
-  if (name.empty()) return groups;
-  // This is how Microsoft Entra ID says that it has left the groups out (OpenID Connect, 5.6.2).
-  if (json_object_get(json_object_get(claims, "_claim_names"), name.c_str()) != nullptr ||
-      (name == "groups" && json_is_true(json_object_get(claims, "hasgroups"))))
-    return Denied(fmt::format("its provider has left out the claim {} as too large", name));
-  const json_t* claim = FindNestedClaim(claims, name);
-  if (claim == nullptr || json_is_null(claim)) return groups;
-  const std::size_t count = json_is_array(claim) ? json_array_size(claim) : 1;
-  if (count > metadata::kUserGroupsMax)
-    return Denied(fmt::format("its {} has more than {} groups", name, metadata::kUserGroupsMax));
-  for (std::size_t i = 0; i < count; ++i) {
-    const std::string_view group = Text(json_is_array(claim) ? json_array_get(claim, i) : claim);
-    if (group.empty() || group.size() > kUserBytesMax || group.contains('\0'))
-      return Denied(fmt::format("its {} is not a list of names of 1 to 1024 bytes", name));
-    groups.push_back(metadata::PrincipalOfGroup(group));
+  if (claim.empty()) return groups;
+  const auto path = ParseClaimPath(claim);
+  if (!path) return Denied("oauth_groups_claim " + path.error().text);
+  if (IsLeftOut(claims, *path))
+    return Denied(fmt::format("its provider has left out the claim {} as too large", claim));
+  FoundClaims found;
+  FindClaims(claims, *path, found);
+  if (found.values.empty() && !found.is_blocked) return groups;
+  const json_t* value = found.values.empty() ? nullptr : found.values.front();
+  if (!std::ranges::all_of(found.values, [&](auto* each) { return json_equal(each, value) != 0; }))
+    return Denied(
+        fmt::format("several of its claims match {}; write each name as ['NAME']", claim));
+  KRONIKA_ASSIGN(const auto names,
+                 json_is_string(value) ? NamesInString(Text(value), rules) : NamesInList(value));
+  if (names.size() > metadata::kUserGroupsMax)
+    return Denied(fmt::format("its {} has more than {} groups", claim, metadata::kUserGroupsMax));
+  for (const std::string& name : names) {
+    if (name.empty() || name.size() > kUserBytesMax || name.contains('\0'))
+      return Denied(fmt::format("its {} is not a list of names of 1 to 1024 bytes", claim));
+    groups.push_back(metadata::PrincipalOfGroup(name));
   }
   std::ranges::sort(groups);
   return groups;
@@ -263,7 +324,7 @@ Result<TokenGrant> CheckClaims(std::string_view claims, const TokenRules& rules,
   if (user.contains('\0'))
     return Denied(fmt::format("its {} has a zero byte", rules.principal_claim));
   if (user == "ANONYMOUS" || user == "*") return Denied("it is for a reserved name");
-  KRONIKA_ASSIGN(auto groups, ReadTokenGroups(json.get(), rules.groups_claim));
+  KRONIKA_ASSIGN(auto groups, ReadTokenGroups(json.get(), rules));
   return TokenGrant{
       .user = std::string(user), .expires_ms = *expires_ms, .groups = std::move(groups)};
 }

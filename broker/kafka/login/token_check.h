@@ -23,7 +23,9 @@ struct TokenRules {
   std::vector<std::string> audiences = {};  // none is empty
   std::vector<std::string> algorithms = {};
   std::string principal_claim = "sub";
-  std::string groups_claim = {};  // empty: tokens have no groups
+  std::string groups_claim = {};  // see base/text/claim_path.h; empty: tokens have no groups
+  // For a claim that is a string: what separates its groups, or "space", or "none". Empty: unknown.
+  std::string groups_delimiter = {};
 };
 
 struct SigningKey {

@@ -1,8 +1,10 @@
-// `kronika acl explain`: the ACL that decides a request, and the group through which it applies.
+// `kronika acl explain`: the ACL that decides a request, and the groups of the caller.
 //
 // Main thread. It reads all ACLs and memberships, and runs the brokers' own decision on them. It
 // cannot know the super users of their node files.
 #include <fmt/format.h>
+
+#include <map>
 
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/printable.h"
@@ -78,25 +80,38 @@ std::optional<metadata::Acl> FindDecidingAcl(const metadata::AclStore& acls,
   return IsAllowing(wider) ? wider : own;
 }
 
-// "stored" or "token". Empty if the ACL is not for a group.
-std::string_view SourceOfMembership(const metadata::AclStore& acls, const metadata::Caller& caller,
-                                    const metadata::Acl& acl) {
-  if (!acl.principal.starts_with(metadata::kGroupPrefix)) return "";
-  return std::ranges::binary_search(acls.GroupsOf(caller.principal), acl.principal) ? "stored"
-                                                                                    : "token";
+// The source of each of the caller's groups, by its principal: "stored" or "token".
+using Memberships = std::map<std::string, std::string_view>;
+
+Memberships MembershipsOf(const metadata::AclStore& acls, const metadata::Caller& caller) {
+  Memberships out;
+  for (const std::string& group : caller.groups) out[group] = "token";
+  for (const std::string& group : acls.GroupsOf(caller.principal)) out[group] = "stored";
+  return out;
+}
+
+void PrintMemberships(const metadata::Caller& caller, const Memberships& groups) {
+  if (groups.empty()) return PrintLine(Printable(caller.principal + " is in no user group"));
+  for (const auto& [group, source] : groups) {
+    PrintLine(
+        Printable(fmt::format("{} is in {} {}", caller.principal, group,
+                              source == "stored" ? "by `kronika user-group`" : "by its token")));
+  }
+}
+
+void AddMembership(kafka::JsonText& json, const Memberships::value_type& membership) {
+  AddField(json, "group", membership.first.substr(metadata::kGroupPrefix.size()));
+  AddField(json, "membership", membership.second);
 }
 
 void PrintDecision(Format format, const metadata::AclStore& acls, const AccessRequest& request) {
   const auto acl = FindDecidingAcl(acls, request);
   const std::string_view decision = IsAllowing(acl) ? "allowed" : "denied";
-  const std::string_view source = acl ? SourceOfMembership(acls, request.caller, *acl) : "";
+  const Memberships groups = MembershipsOf(acls, request.caller);
   if (ForPeople(format)) {
     PrintLine(Printable(acl ? fmt::format("{} by the ACL: {}", decision, Describe(*acl))
                             : "denied, because no ACL allows it"));
-    if (source.empty()) return;
-    return PrintLine(
-        Printable(fmt::format("{} is in {} {}", request.caller.principal, acl->principal,
-                              source == "stored" ? "by `kronika user-group`" : "by its token")));
+    return PrintMemberships(request.caller, groups);
   }
   kafka::JsonText json;
   json.BeginObject();
@@ -107,10 +122,15 @@ void PrintDecision(Format format, const metadata::AclStore& acls, const AccessRe
     AclTable({*acl}).AddFields(json, 0);
     json.EndObject();
   }
-  if (!source.empty()) {
-    AddField(json, "group", acl->principal.substr(metadata::kGroupPrefix.size()));
-    AddField(json, "membership", source);
+  if (acl && groups.contains(acl->principal)) AddMembership(json, *groups.find(acl->principal));
+  json.Key("groups");
+  json.BeginArray();
+  for (const auto& membership : groups) {
+    json.BeginObject();
+    AddMembership(json, membership);
+    json.EndObject();
   }
+  json.EndArray();
   json.EndObject();
   PrintDocument(format, json.Take());
 }

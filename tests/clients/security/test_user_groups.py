@@ -12,6 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
 import tokens
 import wire
+from cluster import BINARY
 from process import run, wait_for
 from schemas import APIS
 from secured_commands import CommandTest
@@ -23,7 +24,7 @@ class UserGroups(CommandTest):
     BROKERS = 3
     USERS = ("alice", "bob", "carol", "erin")
     RIGHTS = "enforce"
-    SETTINGS: ClassVar = {"oauth_groups_claim": "realm_access.roles"}
+    SETTINGS: ClassVar = {"oauth_groups_claim": "$.realm_access.roles"}
 
     @classmethod
     def before_start(cls):
@@ -130,6 +131,25 @@ class UserGroups(CommandTest):
         for token in (self.token(*map(str, range(201))), self.token("a", 7), self.token(""), self.token(realm_access="roles"),
                       self.token(realm_access=None, _claim_names={"realm_access.roles": "src1"})):
             self.assertRaises(wire.LoginFailed, self.with_token, token)
+
+    def test_a_string_that_may_hold_several_groups_is_refused(self):
+        self.assertRaises(wire.LoginFailed, self.with_token, self.token(realm_access={"roles": "staff,contractors"}))
+        wait_for(lambda: re.search("event=login_failed .*set oauth_groups_delimiter", self.cluster.log(0)), 30, "the audit line")
+
+    def test_the_audit_line_and_the_explanation_show_all_groups(self):
+        self.call("user-group add readers frank")
+        self.with_token(self.issuer.token("frank", realm_access={"roles": '["night", "day"]'}))
+        line = 'event=login principal="User:frank" .* groups="Group:day,Group:night,Group:readers"'
+        wait_for(lambda: re.search(line, self.cluster.log(0)), 30, "the audit line")
+        explained = self.json("acl explain --user frank --token-group night --topic none --operation read")
+        self.assertEqual([{"group": "night", "membership": "token"}, {"group": "readers", "membership": "stored"}], explained["groups"])
+
+    def test_a_path_that_names_no_claim_is_refused_as_a_setting(self):
+        for setting in ("oauth_groups_claim=resource_access.${client_id}.roles", "oauth_groups_claim=$..roles",
+                        "oauth_groups_delimiter=comma"):
+            checked = run([BINARY, "config", "check", self.file("node_id: 1\ndata_dir: /nonexistent\n"), "--set", setting], check=False)
+            self.assertEqual(2, checked.returncode, setting)
+            self.assertIn(setting.partition("=")[0], checked.stderr)
 
     def test_a_delegation_token_is_no_way_around_the_deny_of_a_group(self):
         self.call("acl add --user-group guests --topic secret --operation read --deny")

@@ -1,8 +1,10 @@
 // The pure parts of SASL. More tokens are in tests/clients/security/test_login_tokens.py.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include "base/text/base64.h"
+#include "base/text/claim_path.h"
 #include "broker/kafka/login/scram_server.h"
 #include "broker/kafka/login/token_check.h"
 
@@ -100,6 +102,86 @@ TEST(Claims, TimesAndNamesAtTheirBounds) {
         R"("azp":"root\u0000x","exp":200)", R"("azp":["u"],"exp":200)"}) {
     EXPECT_FALSE(check(bad)) << bad;
   }
+}
+
+std::string GroupsInClaims(const std::string& path, const std::string& more,
+                           const std::string& delimiter = "") {
+  const auto grant = CheckClaims(
+      R"({"iss":"i","aud":"a","sub":"s","exp":200,)" + more + "}",
+      {.issuer = "i", .audiences = {"a"}, .groups_claim = path, .groups_delimiter = delimiter}, 0);
+  return grant ? fmt::format("{}", fmt::join(grant->groups, " ")) : "refused";
+}
+
+TEST(Claims, GroupsAreFoundUnderEachSpellingOfTheirPath) {
+  const std::string keycloak =
+      R"("resource_access":{"kafka":{"roles":["x"]},"kafka.prod":{"roles":["b","a"]}})";
+  for (const char* path :
+       {"resource_access.kafka.prod.roles", R"(resource_access.kafka\.prod.roles)",
+        "$.resource_access['kafka.prod'].roles[*]", R"($["resource_access"]["kafka.prod"].roles)",
+        "['resource_access'].['kafka.prod'].['roles']", "@.resource_access.kafka.prod.roles"}) {
+    EXPECT_EQ(GroupsInClaims(path, keycloak), "Group:a Group:b") << path;
+    EXPECT_EQ(GroupsInClaims(path, R"("resource_access":{"kafka":{"roles":["x"]}})"), "") << path;
+    EXPECT_EQ(GroupsInClaims(path, R"("resource_access":["kafka.prod"])"), "refused") << path;
+  }
+  EXPECT_EQ(GroupsInClaims("https://a.example/g", R"("https://a.example/g":["a"])"), "Group:a");
+  const std::string both = R"("a.b":["whole"],"a":{"b":["nested"]})";
+  EXPECT_EQ(GroupsInClaims("a.b", both), "refused");
+  EXPECT_EQ(GroupsInClaims("['a.b']", both), "Group:whole");
+  EXPECT_EQ(GroupsInClaims("['a']['b']", both), "Group:nested");
+}
+
+TEST(Claims, APathNamesExactlyOneClaim) {
+  for (const char* path : {"",
+                           "$",
+                           "$.",
+                           "$..groups",
+                           "a..b",
+                           ".a",
+                           "a.",
+                           "a\\",
+                           "$.a.*",
+                           "$.a[0]",
+                           "$.a[*].name",
+                           "$.a[?(@.b)]",
+                           "a['b",
+                           "a['b']c",
+                           "a['']",
+                           "$['a','b']",
+                           "resource_access.${client_id}.roles",
+                           "/a/b",
+                           "a,b",
+                           "a. b",
+                           "$groups"}) {
+    EXPECT_FALSE(ParseClaimPath(path)) << path;
+  }
+}
+
+TEST(Claims, AStringOfGroupsIsSplitOnlyWhereThatIsCertain) {
+  const std::tuple<const char*, const char*, const char*> cases[] = {
+      {R"("a")", "", "Group:a"},
+      {R"("")", "", ""},
+      {R"("a,b")", "", "refused"},
+      {R"("a b")", "", "refused"},
+      {R"("a;b")", "", "refused"},
+      {R"("b, a c,")", ",", "Group:a c Group:b"},
+      {R"("a  b")", "space", "Group:a Group:b"},
+      {R"("cn=a,dc=b")", "none", "Group:cn=a,dc=b"},
+      {R"(["cn=a,dc=b"])", ",", "Group:cn=a,dc=b"},
+      {R"("[\"a\", \"b\"]")", "", "Group:a Group:b"},
+      {R"("[a, b]")", ",", "refused"},
+      {R"({"a":1})", ",", "refused"}};
+  for (const auto& [value, delimiter, groups] : cases)
+    EXPECT_EQ(GroupsInClaims("g", std::string(R"("g":)") + value, delimiter), groups) << value;
+}
+
+TEST(Claims, GroupsThatTheProviderLeftOutRefuseTheToken) {
+  for (const char* path : {"groups", "$.groups[*]"}) {
+    for (const char* marker : {R"("hasgroups":true)", R"("hasgroups":"true")", R"("hasgroups":1)",
+                               R"("_claim_names":{"groups":"src1"})"})
+      EXPECT_EQ(GroupsInClaims(path, marker), "refused") << path << marker;
+    EXPECT_EQ(GroupsInClaims(path, R"("hasgroups":false,"_claim_names":{"other":"src1"})"), "");
+  }
+  EXPECT_EQ(GroupsInClaims("roles", R"("hasgroups":true,"roles":["a"])"), "Group:a");
 }
 
 TEST(Claims, UnknownOnesMayHoldLargeIntegersAndZeroBytes) {
