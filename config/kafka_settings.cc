@@ -27,14 +27,17 @@ This page lists every broker setting of Apache Kafka 4.4, and what it does in Kr
 | no effect | The broker starts without it. Clients gain no rights by that, and no data is lost. |
 | protective | It cannot be honoured, so clients could do more, or less data would be kept. |
 
-**A protective setting stops a broker's first start.** Follow the note, and then remove the setting.
-If a broker has already run on the data directory, it starts, and warns in its log and in
-`kronika cluster health` (`protective_setting_ignored`).
+**A protective setting stops a broker's start.** Follow the note, and then remove the setting.
+Only if the data directory has already run with the same value does the broker start, and warn in
+its log and in `kronika cluster health` (`protective_setting_ignored`). A directory of an earlier
+release has no record of that. It counts as having run with a file that has not changed since its
+last start.
 
-`authorizer.class.name` is accepted for a cluster that is created with `--rights enforce` or
-`--initial-rights enforce`, and for a broker that joins a cluster. Health warns while ACLs are not
-enforced. The image [honours it](../reference/containers.md#security), and never starts with a TLS
-or SASL setting that it cannot honour.
+`authorizer.class.name` is accepted if the cluster enforces ACLs: create it with `--rights enforce`
+or `--initial-rights enforce`, or run `kronika rights enforce` before you add the line. Otherwise
+the broker exits before it serves a client. If the mode is changed later, health warns.
+The image [honours it](../reference/containers.md#security), and never starts with a protective,
+TLS or SASL setting that it cannot honour.
 
 A setting in the form `listener.name.NAME.SETTING` is protective under the same conditions, if NAME
 is a client listener. Settings that Kafka 4.4 does not have are ignored, with a note at startup.

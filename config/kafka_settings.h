@@ -1,8 +1,8 @@
 // Every broker setting of Apache Kafka 4.4, and what becomes of it in a server.properties.
 //
 // A setting is *protective* if Kronika ignores it, although clients could then do more than under
-// Kafka, or less data would be kept. Such a setting stops a broker's first start. Later it is a
-// warning in the log and in health, so that no upgrade stops a broker (decision 0092). Pure.
+// Kafka, or less data would be kept. Such a setting stops a start. If the data directory has
+// already run with it, it is a warning in the log and in health (decision 0106). Pure.
 #pragma once
 
 #include <cstdint>
@@ -53,7 +53,7 @@ const KafkaSetting* FindKafkaSetting(std::string_view name);
 const KafkaSetting* FindLostProtection(std::string_view name, const Properties& properties,
                                        const ListenerProtocols& listeners);
 
-// For a protective setting that stops a first start.
+// For a protective setting that stops a start.
 std::string ExplainProtectiveSetting(std::string_view why);
 
 // docs/reference/kafka-settings.md

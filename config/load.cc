@@ -274,6 +274,8 @@ class SourceLoader {
     report_.options.oauth_expected.audiences = std::move(translated.oauth_audiences);
     report_.options.data_dirs = {.paths = std::move(translated.further_log_dirs),
                                  .are_from_log_dirs = true};
+    for (const auto& [name, why] : translated.lost_protections)
+      report_.options.lost_protection_values[name] = properties_.at(name);
     report_.options.lost_protections = std::move(translated.lost_protections);
     origins_ = std::move(translated.origins);
     report_.ignored = std::move(translated.ignored);

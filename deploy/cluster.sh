@@ -311,13 +311,15 @@ format_one() { "$binary" format --config "$(node "$1")/kronika.yaml" --from "$di
 # One call makes the founding text, each broker's directory is formatted from it. The state file comes last, so
 # that a founding that was cut short is done again: format refuses a directory with another founding.
 found() {
+  [[ ! -O $dir/founding ]] || chmod 600 "$dir/founding"  # it has the SCRAM keys of admin
   [[ ! -e $state ]] || return 0
   # One that was cut short may have been for other ports or another size, and directories be formatted from it.
   [[ ! -s $dir/founding || $(<"$dir/founded_for") == "$(peers)" ]] ||
     die "$dir holds an incomplete bootstrap for $(<"$dir/founded_for"): remove the directory, or use the same ports and size"
   peers >"$dir/founded_for"
   each prepare
-  [[ -s $dir/founding ]] || { "$binary" format --brokers "$(peers)" >"$dir/founding.new" && mv "$dir/founding.new" "$dir/founding"; } ||
+  [[ -s $dir/founding ]] ||
+    (umask 077 && "$binary" format --brokers "$(peers)" >"$dir/founding.new" && mv "$dir/founding.new" "$dir/founding") ||
     die "cannot bootstrap the cluster"
   each format_one
   echo "$brokers $base_port" >"$state.new" && mv "$state.new" "$state"
@@ -390,6 +392,8 @@ ending_of() {
 not_ready() {
   local reason=""
   answers "$1" /readyz || reason=$( (get "$1" /readyz || true) | tail -n 1)
+  # A broker with security gives strangers no reason.
+  [[ $reason != "not ready;"* ]] || reason=$(sed -n 's/.* not ready: //p' "$dir/node$1/kronika.log" | tail -n 1)
   echo "not ready: ${reason:-no response, or not every broker is listed}; lists brokers '$(listed "$1")'"
 }
 

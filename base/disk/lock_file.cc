@@ -13,7 +13,7 @@
 namespace kronika {
 namespace {
 
-constexpr mode_t kMode = 0644;
+constexpr mode_t kMode = 0640;
 
 // The holder's process number, as it wrote it; "another process" if it did not get that far.
 std::string HolderOf(int descriptor) {

@@ -9,6 +9,7 @@
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/peer_addresses.h"
 #include "cmd/daemon/port_setup.h"
+#include "cmd/daemon/shard_count.h"
 
 namespace kronika::cmd {
 namespace {
@@ -86,6 +87,14 @@ broker::BrokerConfig BrokerConfigOf(const config::Options& options, const DataDi
           .data_dirs = directory.further.specs(),
           .lost_protections = options.lost_protections,
           .logins = LoginMethodsOf(options)};
+}
+
+broker::ShardCount ChooseShardCount(const config::Options& options, bool may_choose, Log& log) {
+  if (options.shards || !may_choose) return {options.shards};
+  const ShardChoice choice = ChooseShards(options, MeasureHost(options));
+  log.Info("a new data directory gets {} shards on this host, because {}", choice.shards,
+           choice.reason);
+  return {.for_new_directory = choice.shards};
 }
 
 }  // namespace kronika::cmd

@@ -13,5 +13,7 @@ namespace kronika::cmd {
 broker::BrokerConfig BrokerConfigOf(const config::Options& options, const DataDirectory& directory,
                                     const HostPort& peer_address, std::uint64_t process_nonce,
                                     std::size_t segment_descriptors);
+// `may_choose`: the directory is new, so without the key `shards` it gets what suits this host.
+broker::ShardCount ChooseShardCount(const config::Options& options, bool may_choose, Log& log);
 
 }  // namespace kronika::cmd

@@ -23,7 +23,6 @@
 #include "cmd/daemon/port_setup.h"
 #include "cmd/daemon/process/cores.h"
 #include "cmd/daemon/process/teardown_watch.h"
-#include "cmd/daemon/shard_count.h"
 #include "cmd/daemon/shard_threads.h"
 #include "cmd/services/console/console.h"
 #include "cmd/services/health/health_service.h"
@@ -128,7 +127,7 @@ Status Daemon::Open() {
     return {};
   };
   if (!options_.oauth_keys.is_url()) KRONIKA_TRY(open_oauth_keys());
-  const DirectoryStart start{process_nonce_, process_.data_dirs};
+  const DirectoryStart start{process_nonce_, process_.data_dirs, process_.protective_settings};
   KRONIKA_ASSIGN(directory_, DataDirectory::Open(options_, start, loop_, *log_));
   if (options_.oauth_keys.is_url()) KRONIKA_TRY(open_oauth_keys());  // cached in the directory
   // Neither is called before the loop runs.
@@ -227,14 +226,6 @@ Status Daemon::OpenPeers() {
   return {};
 }
 
-broker::ShardCount Daemon::ChooseShardCount() {
-  if (options_.shards || dev_ || directory_->identity.journal_begun) return {options_.shards};
-  const ShardChoice choice = ChooseShards(options_, MeasureHost(options_));
-  log_->Info("a new data directory gets {} shards on this host, because {}", choice.shards,
-             choice.reason);
-  return {.for_new_directory = choice.shards};
-}
-
 broker::BrokerSeams Daemon::MakeSeams() {
   const auto connect_to_bucket = [this](Loop& loop) -> std::unique_ptr<ObjectStore> {
     return objects_ ? std::make_unique<S3Store>(loop, *objects_) : nullptr;
@@ -271,7 +262,7 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
   if (oauth_keys_) config.oauth_keys_problem = [this] { return oauth_keys_->LastingProblem(); };
   if (login_keys_.kerberos)
     config.kerberos_problem = [this] { return login_keys_.kerberos->problem; };
-  config.shards = ChooseShardCount();
+  config.shards = ChooseShardCount(options_, !dev_ && !directory_->identity.journal_begun, *log_);
   config.token_secret = login_keys_.token_secret;
   config.schema_source = [this] { return registry_ && registry_->is_on() ? registry_ : nullptr; };
   config.schema_registry_problem = [this] { return registry_ ? registry_->Problem() : ""; };
@@ -341,12 +332,16 @@ void Daemon::OnStarted(Status started) {
 // that believed it would fail records instead of asking another broker.
 void Daemon::ServeWhenReady() {
   if (stopping_) return;
+  ProtectiveSettings& protective = process_.protective_settings;
   // Rights may have been switched on while this broker was away (safety rule C12).
-  const bool behind = options_.HasSecurity() && !broker_->MetadataIsFresh();
+  const bool behind =
+      (options_.HasSecurity() || protective.has_new_authorizer()) && !broker_->MetadataIsFresh();
   if (behind || !broker_->readiness().NotReadyReason().empty()) {
     loop_.RunAfter(kReadyInterval, [this] { ServeWhenReady(); });
     return;
   }
+  const Status honoured = protective.AcceptAuthorizer(broker_->Image()->rights);
+  if (!honoured) return GiveUp(honoured.error(), kExitUsage);
   broker::Services services = broker_->MakeServices();
   services.set_log_level = [this](LogLevel level) { log_->SetLevel(level); };
   const Status served = server_->Serve(services, broker_->shards().network());
@@ -402,8 +397,9 @@ void Daemon::RestartNow() {
   loop_.Stop();
 }
 
-void Daemon::GiveUp(const Error& error) {
+void Daemon::GiveUp(const Error& error, int exit_code) {
   Tell(error);
+  exit_code_ = exit_code;
   loop_.Stop();
 }
 

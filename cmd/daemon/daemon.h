@@ -23,6 +23,7 @@
 #include "broker/handlers/handlers.h"
 #include "broker/node/broker.h"
 #include "broker/node/server.h"
+#include "cmd/cli/command.h"
 #include "cmd/daemon/data_directory.h"
 #include "cmd/daemon/login_setup.h"
 #include "cmd/daemon/process/descriptors.h"
@@ -52,6 +53,7 @@ struct ProcessState {
   Signals signals;  // before any thread exists, so that all of them inherit the blocked signals
   host::ServiceThreads service_threads;
   DirHistory data_dirs;
+  ProtectiveSettings protective_settings;
 };
 
 class Daemon {
@@ -69,7 +71,6 @@ class Daemon {
   Status Open();
   Status OpenClientTls();
   Status OpenPeers();
-  broker::ShardCount ChooseShardCount();
   broker::BrokerSeams MakeSeams();
   void MakeBroker(const HostPort& peer_address);
   Status HostServices();
@@ -86,7 +87,7 @@ class Daemon {
   void RestartWithDir(const std::string& path);
   // Without a hand-over and a checkpoint.
   void RestartNow();
-  void GiveUp(const Error& error);
+  void GiveUp(const Error& error, int exit_code = kExitError);
   void Tell(Error error);
   [[noreturn]] void EndNow(int exit_code);
 

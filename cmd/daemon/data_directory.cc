@@ -18,6 +18,7 @@
 #include "base/fake/faulty_files.h"
 #include "broker/replicas/ballast.h"
 #include "cmd/daemon/disks/dir_access.h"
+#include "cmd/daemon/disks/private_files.h"
 #include "metadata/identity/identity_file.h"
 #include "metadata/image/directory_claim.h"
 #include "wal/journal/journal_files.h"
@@ -179,6 +180,15 @@ Result<std::optional<JournalDirectory>> OpenJournalDir(const config::Options& op
   return std::optional(std::move(opened));
 }
 
+// Not an error, because the shared folders of some virtual machines have no modes.
+void WarnIfOpen(const std::string& path, Log& log) {
+  if (path.empty()) return;
+  log.Warn(
+      "other users can read {}, and the broker cannot change its mode; make the broker's user the "
+      "owner of the directory, or run `chmod o-rwx` on it",
+      path);
+}
+
 RocksKvOptions StoreOptions(const std::string& root, const metadata::Identity& identity) {
   return {.path = root + "/store",
           .must_exist = identity.journal_begun,
@@ -195,6 +205,9 @@ Result<std::unique_ptr<DataDirectory>> OpenLocked(LockFile& lock, const config::
   KRONIKA_ASSIGN(auto journal_dir, OpenJournalDir(options, log));
   const std::string& journal_root = journal_dir ? options.journal_device.dir : root;
   ReleaseStartReserve(root, log);
+  WarnIfOpen(TightenDataDir(root), log);
+  if (journal_dir) WarnIfOpen(TightenOtherDir(journal_root), log);
+  KRONIKA_TRY(start.protective_settings.Record());
   KRONIKA_ASSIGN(auto data, ThreadFiles::Make({.root = root, .threads = 2}, loop));
   auto identity = Await<metadata::Identity>(loop, [&](auto done) {
     metadata::OpenIdentity(

@@ -25,6 +25,7 @@
 #include "base/runtime/asio_loop.h"
 #include "broker/model/metrics.h"
 #include "cmd/daemon/disks/further_dirs.h"
+#include "cmd/daemon/disks/protective_settings.h"
 #include "cmd/daemon/journal_directory.h"
 #include "config/options.h"
 #include "metadata/identity/identity.h"
@@ -53,6 +54,7 @@ struct SharedByLoops {
 struct DirectoryStart {
   std::uint64_t process_nonce = 0;
   DirHistory& history;  // outlives the directory
+  const ProtectiveSettings& protective_settings;
 };
 
 struct DataDirectory {

@@ -7,16 +7,13 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <filesystem>
 
 #include "base/disk/read_file.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
 #include "config/check.h"
 #include "config/data_dirs.h"
-#include "config/kafka_settings.h"
 #include "metadata/configs/live_configs.h"
-#include "metadata/identity/identity_file.h"
 
 namespace kronika::cmd {
 namespace {
@@ -76,34 +73,6 @@ Result<config::Options> LoadNodeFile(const Arguments& arguments, std::string_vie
         fmt::format(" (`kronika config check` lists all {} problems)", report.problems.size());
   }
   return std::unexpected(std::move(first));
-}
-
-std::vector<Error> ProblemsOfFirstStart(const config::Options& options, bool will_enforce_acls) {
-  if (options.lost_protections.empty()) return {};
-  const auto text =
-      ReadFileBytes(std::filesystem::path(options.data_dir) / metadata::kIdentityFile);
-  if (text) {
-    // The start reports a damaged file, with advice.
-    const auto identity = metadata::DecodeIdentity(*text);
-    if (!identity || identity->boot_epoch > 0) return {};
-    will_enforce_acls =
-        !identity->founds() || identity->access.rights == metadata::RightsMode::kEnforce;
-  } else if (text.error().code != ErrorCode::kNotFound) {
-    return {};
-  }
-  std::vector<Error> out;
-  for (const auto& [name, why] : options.lost_protections) {
-    if (name != config::kAuthorizerSetting) {
-      out.push_back({ErrorCode::kInvalidArgument, config::ExplainProtectiveSetting(why), name});
-    } else if (!will_enforce_acls) {
-      out.push_back({ErrorCode::kInvalidArgument,
-                     "the new cluster would not enforce ACLs; create it with `kronika format "
-                     "--brokers ... --rights enforce` or `--bootstrap --initial-rights enforce`, "
-                     "or remove this setting and run `kronika rights enforce` later",
-                     name});
-    }
-  }
-  return out;
 }
 
 std::string DescribeListeners(const std::vector<metadata::Listener>& listeners) {

@@ -23,9 +23,6 @@ Result<config::Options> LoadNodeFile(const Arguments& arguments,
 Result<config::Sources> ReadNodeSources(const Arguments& arguments, std::string_view option);
 // Prints the ignored properties and the warnings to standard error, as LoadNodeFile() does.
 void PrintConfigWarnings(const config::CheckReport& report, const std::string& path);
-// The protective settings (config/kafka_settings.h), unless a broker has run on the data directory.
-// `will_enforce_acls`: what to assume of the cluster of a directory that is not formatted yet.
-std::vector<Error> ProblemsOfFirstStart(const config::Options& options, bool will_enforce_acls);
 // "PLAINTEXT://HOST:PORT,..."
 std::string DescribeListeners(const std::vector<metadata::Listener>& listeners);
 std::string AbsoluteDataDir(const config::Options& options);

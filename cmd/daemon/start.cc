@@ -12,9 +12,11 @@
 #include "cmd/daemon/bootstrap_plan.h"
 #include "cmd/daemon/bootstrap_runner.h"
 #include "cmd/daemon/daemon.h"
+#include "cmd/daemon/disks/private_files.h"
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/process/descriptors.h"
 #include "cmd/daemon/process/signals.h"
+#include "config/kafka_settings.h"
 
 namespace kronika::cmd {
 namespace {
@@ -120,8 +122,11 @@ std::optional<int> RunDaemon(const config::Options& options, ProcessState& proce
     (*log)->Info("the schema registry's address is {}", address->Describe());
   if (options.sasl_plain_without_tls)
     (*log)->Warn("sasl_plain_without_tls is set: PLAIN passwords can be read on the network");
-  for (const auto& [name, why] : options.lost_protections)
-    (*log)->Warn("ignoring the protective setting {}: {}", name, why);
+  for (const auto& [name, why] : options.lost_protections) {
+    // Whether that one is honoured depends on the cluster, so health reports it.
+    if (name != config::kAuthorizerSetting)
+      (*log)->Warn("ignoring the protective setting {}: {}", name, why);
+  }
   if (arguments.Has("--bootstrap")) {
     const Status formatted = BootstrapDataDirectory(arguments, options, **log);
     if (!formatted) return ReportUnfinishedBootstrap(formatted.error(), options, **log);
@@ -135,6 +140,7 @@ std::optional<int> RunDaemon(const config::Options& options, ProcessState& proce
 }
 
 int Start(const Arguments& arguments) {
+  RestrictUmask();
   ProcessState process;
   for (const Option& option : BootstrapOptions()) {
     if (!arguments.Has(option.name) || arguments.Has("--bootstrap")) continue;
@@ -146,8 +152,9 @@ int Start(const Arguments& arguments) {
     PrintError(options.error());
     return kExitUsage;
   }
-  const auto problems = ProblemsOfFirstStart(
-      *options, !arguments.Has("--bootstrap") || arguments.Text("--initial-rights") == "enforce");
+  process.protective_settings = ProtectiveSettings(*options, arguments.Text("--config"));
+  const auto problems = process.protective_settings.Problems(
+      !arguments.Has("--bootstrap") || arguments.Text("--initial-rights") == "enforce");
   for (const Error& problem : problems) PrintError(problem);
   if (!problems.empty()) return kExitUsage;
   while (true) {

@@ -30,7 +30,7 @@ kronika_sources(kronika_commands
   storage/storage_check.cc storage/storage_report.cc cluster/problem_summary.cc commands.cc links.cc profile_commands.cc version.cc)
 kronika_sources(kronika_commands security/acl_explain.cc security/user_group.cc)
 kronika_sources(kronika_commands
-  image/access.cc image/entrypoint.cc image/jaas_file.cc image/layout.cc image/settings.cc image/stores.cc image/translation.cc
+  image/access.cc image/earlier_volume.cc image/entrypoint.cc image/jaas_file.cc image/layout.cc image/settings.cc image/stores.cc image/translation.cc
   image/volume.cc image/initial_topics.cc image/voter_advice.cc image/zookeeper_claim.cc image/zookeeper_session.cc
   image/dedicated_controllers.cc image/derived_voters.cc image/start_log.cc)
 kronika_sources(kronika_commands

@@ -111,7 +111,7 @@ class BadStart(ChaosTest):
         run([BINARY, "format", "--config", config, "--from", self.cluster.dir / "founding"])
         before = self.tree(data)
         if os.getuid() == 0:  # root may write everywhere: as nobody
-            for folder in (self.folder, self.scratch):
+            for folder in (self.folder, self.scratch, data):
                 folder.chmod(0o755)
             if subprocess.run([BINARY, "version"], capture_output=True, check=False, user=NOBODY).returncode != 0:
                 self.skipTest("the program cannot be run as nobody from where it lies")

@@ -15,6 +15,7 @@
 #include "base/descriptor.h"
 #include "base/disk/error_policy.h"
 #include "base/disk/read_file.h"
+#include "cmd/daemon/disks/private_files.h"
 #include "metadata/identity/identity_file.h"
 
 namespace kronika::cmd {
@@ -137,6 +138,7 @@ DirFinding ExamineDirForUse(const DirOwner& owner, const std::string& path,
     return Unusable(std::move(found), DescribeWriteFailure(written.error()));
   if (const Status accessible = CheckRights(path, progress); !accessible)
     return Unusable(std::move(found), accessible.error().Describe());
+  TightenOtherDir(path);
   return found;
 }
 
@@ -167,6 +169,7 @@ Status PrepareDir(const std::string& path, const metadata::Identity& identity) {
   Status synced = SyncDataFolder(root);
   // A later sync would succeed without making the name durable (SAFETY F1).
   if (!synced) ::unlink(stamp.c_str());
+  if (synced) TightenOtherDir(root);
   return synced;
 }
 
@@ -200,11 +203,14 @@ Result<std::optional<DirRegister>> ReadDirRegister(const std::string& data_dir) 
               path);
 }
 
-Status WriteDirRegister(const std::string& data_dir, const DirRegister& known) {
-  const fs::path path = fs::path(data_dir) / kDirRegisterFile;
-  KRONIKA_ASSIGN(const auto written, WriteTemporary(path, known.Encode()));
+Status ReplaceDataFile(const std::string& path, std::string_view text) {
+  KRONIKA_ASSIGN(const auto written, WriteTemporary(path, text));
   if (std::rename(written.c_str(), path.c_str()) != 0) return CannotWrite(path);
-  return SyncDataFolder(data_dir);
+  return SyncDataFolder(fs::path(path).parent_path());
+}
+
+Status WriteDirRegister(const std::string& data_dir, const DirRegister& known) {
+  return ReplaceDataFile(fs::path(data_dir) / kDirRegisterFile, known.Encode());
 }
 
 Result<DirOwner> ReadDirOwner(const std::string& data_dir) {

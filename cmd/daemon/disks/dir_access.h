@@ -19,7 +19,8 @@ namespace kronika::cmd {
 
 // Only reads.
 DirFinding ExamineDir(const std::string& path);
-// The same, but a directory with a current stamp must also be writable and accessible.
+// The same, but a directory with a current stamp must also be writable and accessible, and is
+// made private.
 DirFinding ExamineDirForUse(const DirOwner& owner, const std::string& path,
                             const ReportProgress& progress);
 // What stands for the result of work that was abandoned.
@@ -32,6 +33,8 @@ Status RestampDir(const DirFinding& found, const DirStamp& stamp);
 // The cause and the next step, after one of those two has failed.
 std::string DescribeWriteFailure(const Error& error);
 
+// Atomically and durably.
+Status ReplaceDataFile(const std::string& path, std::string_view text);
 // None: there is none yet. kCorruption, kIo.
 Result<std::optional<DirRegister>> ReadDirRegister(const std::string& data_dir);
 Status WriteDirRegister(const std::string& data_dir, const DirRegister& known);

@@ -9,6 +9,7 @@
 #include "broker/recovery/hold.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/daemon/data_directory.h"
+#include "cmd/daemon/disks/private_files.h"
 #include "cmd/daemon/folder_owner.h"
 #include "cmd/daemon/node_file.h"
 #include "metadata/identity/identity_file.h"
@@ -44,6 +45,7 @@ Status Mark(const std::string& root, bool undo) {
                 root);
   }
   KRONIKA_TRY(BecomeOwnerOf(root));
+  RestrictUmask();
   const auto lock = LockFile::Acquire(fmt::format("{}/{}", root, metadata::kDirectoryLock));
   if (!lock) return Fail(lock.error().code, lock.error().text + "; stop the broker first", root);
   AsioLoop loop;

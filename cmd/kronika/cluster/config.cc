@@ -16,6 +16,7 @@
 #include "cmd/cli/command.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/daemon/disks/further_dirs.h"
+#include "cmd/daemon/disks/protective_settings.h"
 #include "cmd/daemon/login_setup.h"
 #include "cmd/daemon/memory.h"
 #include "cmd/daemon/node_file.h"
@@ -149,7 +150,7 @@ std::vector<Error> ProblemsOfNodeFile(const Arguments& arguments, std::string_vi
     }
     if (const Status dirs = ReportDataDirs(options); !dirs) report.problems.push_back(dirs.error());
   }
-  for (Error& problem : ProblemsOfFirstStart(options, true))
+  for (Error& problem : ProtectiveSettings(options, sources->yaml_name).Problems(true))
     report.problems.push_back(std::move(problem));
   const TlsFiles clients{.certificate = options.tls_certificate,
                          .key = options.tls_key,

@@ -17,6 +17,7 @@
 #include "cmd/cli/command.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/daemon/data_directory.h"
+#include "cmd/daemon/disks/private_files.h"
 #include "cmd/daemon/folder_owner.h"
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/peer_addresses.h"
@@ -65,6 +66,7 @@ int PrintText(const Arguments& arguments) {
     return WrongUsage(access.error().text);
   if (!access) return PrintError(access.error());
   text->access = *access;
+  TightenStandardOutput();
   std::fputs(metadata::PrintFoundingText(*text).c_str(), stdout);
   for (const auto& advice : metadata::AdviceOn(*text))
     std::fprintf(stderr, "kronika: note: %s\n", advice.c_str());
@@ -219,7 +221,11 @@ Result<Uuid> FormatFrom(const config::Options& options, const Arguments& argumen
   // A directory that is somebody else's stays as it was.
   if (!formatted && !was_locked_before) std::filesystem::remove(lock_path);
   if (!formatted) return std::unexpected(formatted.error());
-  if (journal_dir) KRONIKA_TRY(journal_dir->Stamp(identity));
+  TightenDataDir(options.data_dir);
+  if (journal_dir) {
+    KRONIKA_TRY(journal_dir->Stamp(identity));
+    TightenOtherDir(options.journal_device.dir);
+  }
   if (formatted_before)
     std::fputs(
         "kronika: note: the directory was already formatted from this founding text; its data is "

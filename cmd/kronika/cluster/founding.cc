@@ -7,6 +7,7 @@
 
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/command.h"
+#include "cmd/daemon/disks/private_files.h"
 #include "cmd/kronika/cluster/broker_target.h"
 
 namespace kronika::cmd {
@@ -17,6 +18,7 @@ int PrintFounding(const Arguments& arguments) {
   if (!admin) return UsageError(admin.error());
   const auto text = AskFoundingText(admin->address, admin->security);
   if (!text) return OperationError(text.error());
+  TightenStandardOutput();
   std::fputs(text->c_str(), stdout);
   return kExitOk;
 }

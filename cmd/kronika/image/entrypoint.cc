@@ -2,6 +2,7 @@
 #include "cmd/kronika/image/entrypoint.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
@@ -19,6 +20,7 @@
 #include "cmd/daemon/folder_owner.h"
 #include "cmd/daemon/node_file.h"
 #include "cmd/kronika/image/dedicated_controllers.h"
+#include "cmd/kronika/image/earlier_volume.h"
 #include "cmd/kronika/image/start_log.h"
 #include "cmd/kronika/image/translation.h"
 #include "cmd/kronika/image/volume.h"
@@ -187,6 +189,24 @@ Status RestartAsVendorUser(const std::string& directory) {
   return ReplaceProcess(std::move(words));
 }
 
+// On a volume to which they do not apply.
+Status IgnoreSettings(const Settings& settings, const std::string& directory) {
+  if (const auto protective = FindProtectiveVariables(settings); !protective.empty()) {
+    return Fail(ErrorCode::kInvalidArgument,
+                fmt::format("{} would be ignored, because an earlier image created {}, so clients "
+                            "could do more or less data would be kept. Replace them with KRONIKA_* "
+                            "variables and `kronika config set` (docs/reference/containers.md), or "
+                            "remove them. The volume was not changed",
+                            fmt::join(protective, ", "), directory));
+  }
+  for (const auto& [property, variable] : settings.origins)
+    PrintMessage(
+        fmt::format("warning: ignoring {}, because an earlier image created {}; use "
+                    "KRONIKA_* variables, or an empty volume",
+                    variable, directory));
+  return {};
+}
+
 Status StartContainer(const Arguments& arguments) {
   KRONIKA_ASSIGN(const auto sources, ReadNodeSources({}, ""));
   KRONIKA_ASSIGN(auto settings, ReadContainerSettings(arguments, sources.environment));
@@ -196,11 +216,7 @@ Status StartContainer(const Arguments& arguments) {
   const bool own =
       directory == arguments.Text("--data-dir") || sources.environment.contains("KRONIKA_DATA_DIR");
   if (own && (settings.properties.empty() || IgnoresVendorSettings(directory))) {
-    for (const auto& [property, variable] : settings.origins)
-      PrintMessage(
-          fmt::format("warning: ignoring {}, because an earlier image created {}; use "
-                      "KRONIKA_* variables, or an empty volume",
-                      variable, directory));
+    KRONIKA_TRY(IgnoreSettings(settings, directory));
     return ReplaceProcess({arguments.Text("--otherwise")});
   }
   KRONIKA_TRY(RestartAsVendorUser(directory));

@@ -94,24 +94,21 @@ bool RestrictsClients(const Settings& settings, const std::string& name) {
 }
 
 // Removes what the broker would ignore, and reports each variable under its own name.
-// On a volume with data, a protective setting stays, so that the broker keeps warning of it.
-void ReportVariables(Settings& settings, const Surroundings& surroundings) {
+void ReportVariables(Settings& settings) {
   config::Properties used = settings.origins;
   const auto translated = config::FromServerProperties(settings.properties);
-  const bool is_new = surroundings.IsFirstStart();
   for (const auto& [name, why] : translated.ignored) {
-    const bool is_protective = translated.lost_protections.contains(name);
     if (RestrictsClients(settings, name)) {
       settings.Refuse(name,
                       "Kronika cannot honour this security setting; remove it to start "
                       "without it (docs/secure/security.md)");
-    } else if (is_protective && is_new) {
+    } else if (translated.lost_protections.contains(name)) {
       settings.Refuse(name, config::ExplainProtectiveSetting(why));
     } else if (used.contains(name)) {
       settings.notes.push_back(fmt::format("{} has no effect: {}", used[name], why));
     }
     used.erase(name);
-    if (!is_protective) settings.properties.erase(name);
+    settings.properties.erase(name);
   }
   std::vector<std::string> names;
   for (const auto& [property, variable] : used) names.push_back(variable);
@@ -161,7 +158,9 @@ void AddImageDefaults(Settings& settings, const Surroundings& surroundings, bool
   settings.SetDefault("kronika.admin_listener",
                       open ? admin : "127.0.0.1:" + admin.substr(admin.rfind(':') + 1));
   if (open) settings.SetDefault("kronika.console", "open");
-  settings.SetDefault("kronika.allow_insecure", "listeners");
+  // A setup that protects Kafka's replication was refused unless it has peer_tls.
+  settings.SetDefault("kronika.allow_insecure",
+                      options.peer_listener.loopback() ? "listeners" : "listeners,peer");
   settings.SetDefault("kronika.shards", "0");
   const auto batch = options.topic_defaults.find("max.message.bytes");
   if (batch != options.topic_defaults.end() &&
@@ -195,7 +194,7 @@ StartPlan PlanStart(Settings settings, const Surroundings& surroundings) {
     MergeListenerSettings(settings, UsesSasl, family);
   plan.files = ConvertStores(settings, surroundings);
   plan.access = TakeAccess(settings, surroundings);
-  ReportVariables(settings, surroundings);
+  ReportVariables(settings);
   OfferPlainAsKafkaWould(settings);
   AddImageDefaults(settings, surroundings, plan.access.enforces_acls);
 

@@ -8,6 +8,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <filesystem>
 
 #include "base/descriptor.h"
@@ -49,6 +51,14 @@ bool IsVolume(const std::string& mount_point) {
   return !mount_point.empty() && mount_point != "/tmp" && mount_point != "/var";
 }
 
+// A broker that ran as a vendor's user has closed its directory to the image's user. Only that one
+// switches, so that two vendors' users cannot pass the start back and forth.
+bool MayHideData(const std::string& directory) {
+  return access(fmt::format("{}{}", kUserSwitchPrefix, geteuid()).c_str(), F_OK) != 0 &&
+         access((directory + "/identity").c_str(), F_OK) != 0 && errno == EACCES &&
+         !CommandToBecomeVendorUser(directory).empty();
+}
+
 Status RefuseKafkaData(const std::string& directory) {
   for (const char* name :
        {"meta.properties", "__cluster_metadata-0", "recovery-point-offset-checkpoint"}) {
@@ -78,6 +88,8 @@ Result<std::string> ChooseVolume(const VolumeCandidates& candidates) {
       if (HasEntry(directory, name)) return directory;
     }
   }
+  if (const auto hidden = std::ranges::find_if(all, MayHideData); hidden != all.end())
+    return *hidden;
   for (const std::string& directory : all) {
     KRONIKA_TRY(RefuseKafkaData(directory));
     if (HasEntry(directory, "owner") && HasEntry(directory, "topics"))

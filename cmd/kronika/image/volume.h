@@ -17,7 +17,8 @@ struct VolumeCandidates {
   std::string mounts = {};                 // the text of /proc/self/mounts
 };
 
-// The first that has Kronika's data, else the first of `log_dirs` and `vendors` that is on a
+// The first that has Kronika's data, else one that only a vendor's user can read (choose again as
+// that user), else the first of `log_dirs` and `vendors` that is on a
 // mount, else `own`. Writes nothing. kAlreadyExists: no volume has Kronika's identity, but one
 // has Kafka's data, or is a further directory of a broker.
 Result<std::string> ChooseVolume(const VolumeCandidates& candidates);

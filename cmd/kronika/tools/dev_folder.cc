@@ -117,7 +117,11 @@ Status DevFolder::Found(const std::vector<DevBroker>& brokers) const {
 
 Status DevFolder::Prepare(const std::vector<DevBroker>& brokers) const {
   if (!Exists(path_ + kNodeFile)) KRONIKA_TRY(WriteSmallFile(path_ + kNodeFile, kNodeFileText));
-  if (!Exists(path_ + kFounding)) return Found(brokers);
+  if (!Exists(path_ + kFounding)) KRONIKA_TRY(Found(brokers));
+  std::error_code ignored;  // no error, because the text of such a cluster names no user
+  std::filesystem::permissions(
+      path_ + kFounding, std::filesystem::perms::owner_read | std::filesystem::perms::owner_write,
+      ignored);
   for (const auto& broker : brokers) {
     if (Exists(DataOf(broker))) continue;
     return Fail(

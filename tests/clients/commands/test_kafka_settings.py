@@ -20,6 +20,7 @@ READ_BY_THE_AUTHORIZER = {"allow.everyone.if.no.acl.found", "super.users"}
 LIST_SETTINGS = """class Settings { public static void main(String[] none) {
     org.apache.kafka.server.config.AbstractKafkaConfig.CONFIG_DEF.names().forEach(System.out::println); } }"""
 AUTHORIZER = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+BLOCKED = "max.connections.per.ip.overrides=192.0.2.1:0"
 WARNING = 'kronika_health_warning{kind="protective_setting_ignored"}'
 
 
@@ -70,21 +71,37 @@ class ProtectiveSettings(unittest.TestCase):
     def health(self):
         return json.dumps(json.loads(run([BINARY, "cluster", "health", "-b", self.port, "--format", "json"], check=False).stdout))
 
-    def test_it_stops_the_first_start_and_later_warns(self):
-        blocked = "max.connections.per.ip.overrides=192.0.2.1:0"
-        self.write(blocked)
+    def test_it_stops_the_first_start_and_every_later_one(self):
+        self.write(BLOCKED)
         self.assertEqual(2, run([BINARY, "config", "check", self.file], check=False).returncode)
         self.assert_stops("max.connections.per.ip.overrides): Kronika cannot honour", "--bootstrap")
         self.assertFalse(self.data.exists())
+        older = self.file.rename(self.folder / "older.properties")
         self.write()
         with self.start("--bootstrap"):
             self.assertFalse(self.warns())
-        self.write(blocked)
-        run([BINARY, "config", "check", self.file])
+        self.write("log.cleaner.enable=false")
+        self.assertEqual(2, run([BINARY, "config", "check", self.file], check=False).returncode)
+        self.assert_stops("log.cleaner.enable): Kronika cannot honour")
+        self.file = older
+        self.assert_stops("max.connections.per.ip.overrides): Kronika cannot honour")
+
+    def test_a_directory_of_an_earlier_release_goes_on_with_an_unchanged_file(self):
+        self.write()
+        self.start("--bootstrap").stop()
+        (self.data / "protective-settings").unlink(missing_ok=True)
+        self.write(BLOCKED, AUTHORIZER)
+        self.assert_stops("max.connections.per.ip.overrides): Kronika cannot honour")
+        for name in ("lock", "identity"):  # as a start of that release with this file leaves them
+            (self.data / name).touch()
         with self.start() as broker:
             self.assertIn("ignoring the protective setting max.connections.per.ip.overrides", broker.output())
             self.assertTrue(self.warns())
-            self.assertRegex(self.health(), "max.connections.per.ip.overrides: .*firewall")
+            self.assertRegex(self.health(), "authorizer.class.name: .*max.connections.per.ip.overrides: .*firewall")
+        self.write(BLOCKED, "num.partitions=2")
+        run([BINARY, "config", "check", self.file])
+        self.write(BLOCKED + ",192.0.2.2:0")
+        self.assert_stops("max.connections.per.ip.overrides): Kronika cannot honour")
 
     def test_formatting_is_not_a_start(self):
         self.write("log.cleaner.enable=false", AUTHORIZER)
@@ -99,14 +116,22 @@ class ProtectiveSettings(unittest.TestCase):
         with self.start("--bootstrap", "--initial-rights", "enforce") as broker:
             self.assertTrue(broker.running(), broker.output())
 
-    def test_health_warns_of_an_authorizer_until_acls_are_enforced(self):
+    def test_an_added_authorizer_stops_the_start_until_acls_are_enforced(self):
+        root = "kronika.super_users=User:ANONYMOUS"
         self.write()
         self.start("--bootstrap").stop()
-        self.write(AUTHORIZER, "kronika.super_users=User:ANONYMOUS")
+        self.write(AUTHORIZER)
+        for _ in range(2):  # a refused start does not count as a run
+            self.assert_stops("authorizer.class.name): the cluster does not enforce ACLs")
+        self.write(root)
+        with self.start():
+            run([BINARY, "rights", "enforce", "-b", self.port])
+        self.write(AUTHORIZER, root)
+        with self.start():
+            self.assertNotIn("authorizer.class.name", self.health())
+            run([BINARY, "rights", "report", "-b", self.port])
         with self.start():
             self.assertIn("authorizer.class.name", self.health())
-            run([BINARY, "rights", "enforce", "-b", self.port])
-            wait_for(lambda: "authorizer.class.name" not in self.health(), 30, "the warning has ended")
 
 
 if __name__ == "__main__":

@@ -35,6 +35,9 @@ class Entrypoint(unittest.TestCase):
             run([BINARY, "topic", "create", "first", "-b", f"127.0.0.1:{own}"])
             self.assertRegex(broker.output(), "using KAFKA_LISTENERS\n.*KAFKA_HEAP_OPTS has no effect")
         (service.data / ".kronika-image").unlink()
+        refused = service.start(environment | variables(log_retention_hours=-1, ssl_client_auth="required"))
+        wait_for_log(refused, "KAFKA_LOG_RETENTION_HOURS, KAFKA_SSL_CLIENT_AUTH would be ignored|" + SERVING)
+        self.assertEqual(2, refused.wait(10))
         with service.start(environment) as broker:
             wait_for_log(broker, SERVING)
             self.assertIn("ignoring KAFKA_LISTENERS", broker.output())

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
+#include "cmd/kronika/image/earlier_volume.h"
 #include "cmd/kronika/image/jaas_file.h"
 #include "cmd/kronika/image/translation.h"
 #include "cmd/kronika/image/volume.h"
@@ -120,12 +121,33 @@ TEST(ContainerSettings, IgnoresOnlyOverridesThatRaiseTheConnectionLimit) {
   EXPECT_TRUE(AsLines(PlanOf(overrides).problems).contains("cannot honour"));
 }
 
-TEST(ContainerSettings, LeavesAProtectiveSettingToTheBrokerOfAnExistingVolume) {
+TEST(ContainerSettings, RefusesAProtectiveSettingAlsoOnAnExistingVolume) {
   const std::string variable = "KAFKA_LOG_CLEANER_ENABLE";
   EXPECT_TRUE(AsLines(PlanOf(variable + "=false").problems).starts_with(variable + ": "));
   const StartPlan plan = PlanOf(variable + "=false", {{"/d/identity", ""}});
-  EXPECT_EQ(AsLines(plan.problems), "");
-  EXPECT_TRUE(plan.options.lost_protections.contains("log.cleaner.enable"));
+  EXPECT_TRUE(AsLines(plan.problems).starts_with(variable + ": "));
+}
+
+TEST(ContainerSettings, FindsWhatAnEarlierVolumeMustNotIgnore) {
+  const Environment harmless = {{"KAFKA_LISTENERS", "PLAINTEXT://:1"},
+                                {"KAFKA_HEAP_OPTS", "-Xmx1g"},
+                                {"KAFKA_DELETE_TOPIC_ENABLE", "true"},
+                                {"KAFKA_MIN_INSYNC_REPLICAS", "1"},
+                                {"KAFKA_LOG_RETENTION_CHECK_INTERVAL_MS", "9"},
+                                {"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "IN:SASL_SSL"}};
+  EXPECT_EQ(AsLines(FindProtectiveVariables(ReadVariables(harmless))), "");
+  for (const auto& [variable, value] :
+       Environment{{"KAFKA_ADVERTISED_LISTENERS", "IN://a:1"},
+                   {"KAFKA_AUTHORIZER_CLASS_NAME", "kafka.security.authorizer.AclAuthorizer"},
+                   {"KAFKA_CFG_LOG_RETENTION_HOURS", "-1"},
+                   {"KAFKA_DELETE_TOPIC_ENABLE", "false"},
+                   {"KAFKA_LOG_CLEANER_ENABLE", "false"},
+                   {"KAFKA_OPTS", "-Djava.security.auth.login.config=/jaas"},
+                   {"KAFKA_SSL_CLIENT_AUTH", "required"}}) {
+    Environment changed = harmless;
+    changed[variable] = value;
+    EXPECT_EQ(AsLines(FindProtectiveVariables(ReadVariables(changed))), variable);
+  }
 }
 
 TEST(ContainerSettings, CanDisableTopicDeletion) {
