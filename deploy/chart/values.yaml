@@ -44,6 +44,7 @@ tls:
   secretName: ""
 
 # Users to create. Each has secretName (a Secret with username and password) and acls (each item: arguments of `kronika acl add`).
+# What the chart has created is deleted when it leaves this list.
 users: []
 
 zones:

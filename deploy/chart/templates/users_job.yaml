@@ -1,10 +1,9 @@
-# Runs after Helm's changes: makes the users of `users` and of the ServiceMonitor.
-{{- $users := .Values.users }}
+# Runs after Helm's changes: makes the users of `users` and of the ServiceMonitor. Also without any, to remove the last one.
+{{- $users := .Values.users | default list }}
 {{- if .Values.serviceMonitor.enabled }}
 {{- $secret := required "serviceMonitor.secretName: name a Secret with username and password" .Values.serviceMonitor.secretName }}
 {{- $users = append $users (dict "secretName" $secret "acls" (list "--cluster --operation describe")) }}
 {{- end }}
-{{- if $users }}
 apiVersion: batch/v1
 kind: Job
 metadata: {{- include "kronika.metadata" (list . "-users") | nindent 2 }}
@@ -18,7 +17,7 @@ spec:
     spec:
       restartPolicy: Never
       serviceAccountName: {{ include "kronika.name" . }}
-      {{- include "kronika.pod" (list . false) | nindent 6 }}
+      {{- include "kronika.pod" (list . (not $users)) | nindent 6 }}
         {{- range $number, $user := $users }}
         - name: user-{{ $number }}
           secret:
@@ -32,10 +31,8 @@ spec:
             - {name: user-{{ $number }}, mountPath: /etc/kronika/users/{{ $number }}, readOnly: true}
             {{- end }}
           env: {{- include "kronika.environment" . | nindent 12 }}
-          args:
-            {{- range $number, $user := $users }}
-            {{- range $user.acls }}
-            - {{ printf "%d %s" $number . | quote }}
-            {{- end }}
-            {{- end }}
-{{- end }}
+          {{- $arguments := list }}
+          {{- range $number, $user := $users }}
+          {{- range $user.acls }}{{ $arguments = append $arguments (printf "%d %s" $number .) }}{{ end }}
+          {{- end }}
+          args: {{ toJson $arguments }}

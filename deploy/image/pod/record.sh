@@ -3,6 +3,7 @@
 #   founding, admin.password, the files of `kronika cert`'s authorities     written once
 #   replicas                                                                 what Helm was last asked for
 #   broker-ID     founder (has never run), started, leaving or gone
+#   users, acls   those that users.sh has created, one on each line
 #
 # It is read from the API server, since a mounted copy may be old.
 api=/api/v1/namespaces/$NAMESPACE
@@ -35,10 +36,15 @@ read_record() {
 
 need_record() { read_record || die "the Secret $record_name is missing: restore it from a backup"; }
 
-# note KEY VALUE
+# note KEY VALUE [KEY VALUE]...
 note() {
-  send PATCH "$api/secrets/$record_name" "{\"stringData\":{\"$1\":\"$2\"}}"
-  record[$1]=$2
+  local fields=""
+  while (($# > 0)); do
+    fields+=",\"$1\":\"$(printf %s "$2" | base64 -w 0)\""
+    record[$1]=$2
+    shift 2
+  done
+  send PATCH "$api/secrets/$record_name" "{\"data\":{${fields#,}}}"
 }
 
 # The ids whose state matches a pattern, highest first.

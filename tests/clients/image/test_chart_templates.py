@@ -78,6 +78,11 @@ class Templates(unittest.TestCase):
         found = pods(render(sections=["Users and monitoring", "Your own certificate"]))
         self.assertEqual([False, True, False], [by_name(pod["spec"]["volumes"])["tls"]["secret"]["optional"] for pod in found])
 
+    def test_the_users_hook_also_runs_after_the_last_user_is_removed(self):
+        pod = render("--set=users=null", sections=["Your own certificate"])[USERS]["spec"]["template"]["spec"]
+        self.assertEqual([], pod["containers"][0]["args"])
+        self.assertTrue(by_name(pod["volumes"])["tls"]["secret"]["optional"])
+
     def test_mirror_profiles_reach_only_the_brokers(self):
         broker, *jobs = (pod["spec"] for pod in pods(render(sections=["Users and monitoring", "Mirror profiles"])))
         self.assertEqual("mirror-sources", by_name(broker["volumes"])["mirror-profiles"]["secret"]["secretName"])
