@@ -124,7 +124,8 @@ struct Port {
 Status CheckExposure(const Options& options, const Port& port) {
   if (port.address.loopback() || (port.encrypted && port.login)) return {};
   const auto& exempt = options.allow_insecure_on;
-  if (options.allow_insecure || Has(exempt, port.name) || Has(exempt, "listeners")) return {};
+  if (options.allow_insecure || Has(exempt, port.name)) return {};
+  if (Has(exempt, "listeners") && port.name != "peer") return {};
   std::string_view missing = port.encrypted ? "authentication" : "encryption";
   if (!port.encrypted && !port.login) missing = "encryption or authentication";
   return RefuseKey(

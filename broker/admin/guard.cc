@@ -35,6 +35,8 @@ constexpr std::string_view kNoLogin =
 constexpr std::string_view kNeedsTls =
     "{} requires authentication, and accepts passwords from other machines only over TLS: use "
     "https://, for which the broker needs a listener with TLS or `admin_tls: true`";
+constexpr std::string_view kNeedsCertificate =
+    "{} requires https:// and a client certificate beside the login, as the listeners do";
 constexpr std::string_view kBehind =
     "this broker's users and ACLs may be out of date, so it accepts only client certificates of "
     "`super_users`; its log shows what the broker is waiting for";
@@ -123,12 +125,14 @@ HttpAnswer Guard::ByCertificate(const HttpRequest& request, const std::string& p
 
 HttpAnswer Guard::ByPassword(const HttpRequest& request, std::string_view authorization) {
   Login login{.principal = "", .mechanism = "Basic", .authorization = Secret(authorization)};
-  const auto& known = *request.login;
-  if (known && known->authorization == login.authorization && IsStillValid(*known))
-    return CheckRight(request, known->principal);
+  if (options_.logins_need_certificate && request.certificate_subject.empty())
+    return Reject(request, login, {403, "no client certificate", kNeedsCertificate});
   const std::string_view session = AfterScheme(authorization, kSession);
   if (environment_.sasl != nullptr && !session.empty())
     return BySession(request, std::move(login), session);
+  const auto& known = *request.login;
+  if (known && known->authorization == login.authorization && IsStillValid(*known))
+    return CheckRight(request, known->principal);
   if (!TakesPasswords(request)) return Reject(request, login, {403, "no TLS", kNeedsTls});
   if (environment_.token_keys != nullptr && !AfterScheme(authorization, kBearer).empty()) {
     login.mechanism = "Bearer";

@@ -50,6 +50,7 @@ struct GuardOptions {
   AnonymousAccess anonymous = {};
   CertificateLogins certificate_logins = CertificateLogins::kAll;
   bool passwords_without_tls = false;
+  bool logins_need_certificate = false;  // as on every listener with SASL
   std::vector<std::string> super_users = {};
   PrincipalRules principal_rules = {};
   Duration failure_delay = {};  // before a wrong password is answered

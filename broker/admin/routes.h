@@ -39,7 +39,7 @@ inline constexpr Route<api::NoParameters, api::Readiness> kReady{
     {.name = "isReady",
      .summary = "Succeeds when the broker serves clients. After startup it also waits up to 10 s "
                 "for partitions with a running quorum to elect leaders. Either response lists "
-                "unreachable brokers, with address and cause.",
+                "unreachable brokers, with address and cause, to callers who may read /metrics.",
      .negative_status = 503}};
 inline constexpr Route<api::NoParameters, api::Readiness> kCaughtUp{
     "GET",

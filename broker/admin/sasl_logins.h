@@ -35,7 +35,7 @@ class SaslLogins {
     Credential credential;
   };
 
-  // It lives as long as the loop turns.
+  // It must last as long as the loop turns.
   explicit SaslLogins(Environment environment) : environment_(std::move(environment)) {}
 
   // `id` is empty in the first step. An empty first message of GSSAPI asks for `kerberos_host`.

@@ -328,7 +328,8 @@ Status TakeRegistryLogin(Properties& properties, client::RegistryEndpoint& out) 
       out.user_and_password = Secret(fmt::format("{}:{}", login.user, login.password.Reveal()));
     out.token_file = login.token_file;
     out.token_endpoint = login.token_endpoint;
-    out.requires_tls = TakeUpperCase(properties, {"security.protocol"}) == "SASL_SSL";
+    out.requires_tls = TakeUpperCase(properties, {"security.protocol"}) == "SASL_SSL" ||
+                       login.mechanism.starts_with("SCRAM");
     return {};
   }
   if (!basic.empty() && basic != "USER_INFO")

@@ -45,8 +45,8 @@ Result<client::RegistryClient> ReadRegistryClient(const Arguments& arguments) {
   const auto is_plain = [](const std::string& url) { return url.starts_with("http://"); };
   if (endpoint->requires_tls && std::ranges::any_of(endpoint->urls, is_plain)) {
     return Fail(ErrorCode::kInvalidArgument,
-                "the registry inherits a login that requires TLS (security.protocol=SASL_SSL), but "
-                "its URL is http://; use https://",
+                "the registry would get the password or token of the Kafka login, which requires "
+                "TLS; use an https:// URL, or give it a login of its own in basic.auth.user.info",
                 path);
   }
   return client::RegistryClient(client::HttpTransport(std::move(*endpoint)),

@@ -53,6 +53,16 @@ CertificateLogins CertificateLoginsOf(const config::Options& options) {
   return options.admin_tls ? CertificateLogins::kIfEnforced : CertificateLogins::kNone;
 }
 
+bool LoginsNeedCertificate(const config::Options& options) {
+  bool has_sasl = false;
+  for (const auto& listener : options.listeners) {
+    if (!UsesSasl(options.ProtocolOf(listener.name))) continue;
+    if (options.ClientAuthOf(listener.name) != ClientAuth::kRequired) return false;
+    has_sasl = true;
+  }
+  return has_sasl;
+}
+
 Duration FailureDelayOf(const config::Options& options) {
   return std::chrono::milliseconds(
       metadata::ResolveBrokerSettings(options.broker_defaults).failed_login_delay_ms);
@@ -73,6 +83,7 @@ broker::admin::GuardOptions GuardOptionsOf(const config::Options& options, HttpP
           .anonymous = AnonymousAccessOf(options, port),
           .certificate_logins = CertificateLoginsOf(options),
           .passwords_without_tls = options.sasl_plain_without_tls,
+          .logins_need_certificate = LoginsNeedCertificate(options),
           .super_users = options.super_users,
           .principal_rules = options.tls_principal_rules,
           .failure_delay = FailureDelayOf(options)};

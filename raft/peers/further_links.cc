@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "raft/peers/socket_owner.h"
+
 namespace kronika::raft {
 namespace {
 
@@ -83,6 +85,10 @@ void FurtherLinks::OnConnected(const Attempt& attempt, Result<Descriptor> connec
   const Peer* peer = Find(attempt);
   if (peer == nullptr) return;
   if (!connected) return OnDialled(attempt, std::unexpected(std::move(connected).error()));
+  if (peer->session.only_own_user) {
+    Status own = CheckOwnUser(*connected, OtherEnd::kListener);
+    if (!own) return OnDialled(attempt, std::unexpected(std::move(own).error()));
+  }
   // The buffer of a new socket takes it whole.
   const std::string hello = HelloOf(attempt.lane, peer->session).Encode();
   if (::send(connected->get(), hello.data(), hello.size(), MSG_NOSIGNAL) != std::ssize(hello))

@@ -32,6 +32,7 @@ class FurtherLinks {
     std::uint64_t peer_process = 0;
     std::string address = {};  // empty: the peer dials
     bool encrypted = false;
+    bool only_own_user = false;  // see socket_owner.h
   };
 
   // `tls` is null, or outlives it.

@@ -390,7 +390,7 @@ void PeerTransportImpl::TakeUp(const StreamPtr& stream, const DecodedHello& hell
   const std::size_t further_links = FurtherLinksBetween(own, hello.peer);
   if (key.second == Lane::kLiveness) {
     links_->Begin(key.first, {further_links, own.process_nonce, stream->process_nonce,
-                              stream->address, stream->encrypted()});
+                              stream->address, stream->encrypted(), options_.only_own_user()});
   }
   on_peer_({.peer = key.first,
             .lane = key.second,

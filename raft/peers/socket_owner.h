@@ -1,5 +1,5 @@
 // Which user of this machine has the other end of a connection on loopback, as the kernel knows it
-// (sock_diag(7)). Without TLS nothing else tells a broker from another user's program.
+// (sock_diag(7)). Without TLS nothing else separates a broker from another user's program.
 //
 // Any thread.
 #pragma once

@@ -73,11 +73,11 @@ def revealed(urls, **caller):
     for door in doors():
         text = knock(door, urls, **caller)[1]
         asked = f"{door.path} {door.body}"
-        if told := [word for word in (RECORD, "Salary", TOPIC, GROUP) if word in text and word not in asked]:
-            found.append(f"{door.port}: {door.method} {door.path}: {told}")
+        if words := [word for word in (RECORD, "Salary", TOPIC, GROUP) if word in text and word not in asked]:
+            found.append(f"{door.port}: {door.method} {door.path}: {words}")
         # The lists of the console take no name.
-        if door.body == FORM and (told := [word for word in (TOPIC, GROUP) if word in knock(door._replace(body=""), urls, **caller)[1]]):
-            found.append(f"{door.port}: {door.path} without a form: {told}")
+        if door.body == FORM and (words := [word for word in (TOPIC, GROUP) if word in knock(door._replace(body=""), urls, **caller)[1]]):
+            found.append(f"{door.port}: {door.path} without a form: {words}")
     return found
 
 

@@ -150,8 +150,11 @@ Status TlsChannel::CheckNamesThisMachine() const {
       (is_named(host_) || is_named("localhost") || std::ranges::any_of(OwnHostNames(), is_named) ||
        std::ranges::any_of(AlternativeNamesOf(certificate), IsThisMachine)))
     return {};
-  return Fail(ErrorCode::kDenied, WhyNotTrusted(X509_V_ERR_HOSTNAME_MISMATCH,
-                                                host_ + " or another name of this machine"));
+  return Fail(ErrorCode::kDenied,
+              "the broker's certificate is not valid for " + host_ +
+                  " or another name of this machine; if the port is forwarded from another host, "
+                  "or the certificate has only an outside name, add the line "
+                  "`ssl.endpoint.identification.algorithm=` to --command-config");
 }
 
 Result<std::size_t> TlsChannel::Read(MutableBytes to) {

@@ -37,7 +37,7 @@ struct RegistryEndpoint {
   std::string ca_pem = {};                // empty: the system's CAs
   std::string certificate_pem = {};       // the client's chain, if it has one
   Secret key_pem = {};
-  bool requires_tls = false;  // the login is that of a Kafka connection with TLS
+  bool requires_tls = false;  // the login is one that Kafka never gets in the clear
   // What errors tell the user to change.
   std::string url_setting = "--registry";
   std::string ca_setting = "schema.registry.ssl.truststore.location";

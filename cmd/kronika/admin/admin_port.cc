@@ -79,8 +79,8 @@ class AdminSaslLogin {
     if (login.kerberos && to_.address.loopback()) {
       // The principal has the name that clients use. A ticket for another machine's broker could
       // be passed on to it.
-      KRONIKA_ASSIGN(const auto told, Send(""));
-      if (const std::string name(told.auth_bytes.text()); IsThisMachine(name)) host = name;
+      KRONIKA_ASSIGN(const auto answer, Send(""));
+      if (const std::string name(answer.auth_bytes.text()); IsThisMachine(name)) host = name;
     }
     return client::LogIn([this](std::string_view message) { return Send(message); }, host, login,
                          to_.deadline);

@@ -36,7 +36,7 @@ with socket.socket() as connection:
     connection.connect((b"127.0.0.1", int(sys.argv[1])))
     connection.sendall(message)
     try:
-        print(connection.recv(100, socket.MSG_WAITALL).hex())
+        print(connection.makefile("rb").read(100).hex())
     except ConnectionError:
         pass"""
 # Listens on a port as another user, and prints what its callers send.
@@ -208,6 +208,19 @@ class SaslWithTls(DoorsTest):
             wait_for(lambda p=pair: f"{p.serial:X}" in self.cluster.log(0), 30, "the new certificate is served")
             listed = self.list_brokers(config)
             self.assertEqual(works, listed.returncode == 0, listed.stderr)
+
+
+class SaslAndCertificate(DoorsTest):
+    LISTENER = "SASL_SSL"
+    KEYS: ClassVar = {"tls_client_auth": "SASL_SSL:required"}
+
+    def test_neither_is_enough_alone(self):
+        config, authority = self.cluster.properties(self.LISTENER, "alice"), self.cluster.authority
+        certified = authority.context(self.cluster.client("app"))
+        self.assert_closed_to(config, "https", tls=authority.context(), authorization=self.basic("alice"))
+        self.assertEqual([], doors.opened_to_a_stranger(self.urls("https"), tls=certified))
+        replace(config, config.read_bytes() + f"ssl.keystore.type=PEM\nssl.keystore.location={self.cluster.client('app').both}\n".encode())
+        self.assert_open_to(config, "https", tls=certified, authorization=self.basic("alice"))
 
 
 class MutualTls(DoorsTest):
