@@ -37,6 +37,9 @@ constexpr std::string_view kNeedsTls =
     "https://, for which the broker needs a listener with TLS or `admin_tls: true`";
 constexpr std::string_view kNeedsCertificate =
     "{} requires https:// and a client certificate beside the login, as the listeners do";
+constexpr std::string_view kOnlyReports =
+    "no Kafka listener takes passwords, so {} takes them only for metrics and reports; log in as "
+    "on a listener, or set `admin_login: required` to allow passwords here";
 constexpr std::string_view kBehind =
     "this broker's users and ACLs may be out of date, so it accepts only client certificates of "
     "`super_users`; its log shows what the broker is waiting for";
@@ -130,11 +133,17 @@ HttpAnswer Guard::ByPassword(const HttpRequest& request, std::string_view author
   const std::string_view session = AfterScheme(authorization, kSession);
   if (environment_.sasl != nullptr && !session.empty())
     return BySession(request, std::move(login), session);
+  const bool is_token =
+      environment_.token_keys != nullptr && !AfterScheme(authorization, kBearer).empty();
+  const Need need = NeedFor(request);
+  if (options_.passwords_only_for_reports && !is_token && need != Need::kDescribe &&
+      need != Need::kNothing)
+    return Reject(request, login, {403, "no listener takes passwords", kOnlyReports});
   const auto& known = *request.login;
   if (known && known->authorization == login.authorization && IsStillValid(*known))
     return CheckRight(request, known->principal);
   if (!TakesPasswords(request)) return Reject(request, login, {403, "no TLS", kNeedsTls});
-  if (environment_.token_keys != nullptr && !AfterScheme(authorization, kBearer).empty()) {
+  if (is_token) {
     login.mechanism = "Bearer";
     if (!KnowsEnoughFor(request))
       return Reject(request, login, {503, "the broker is behind", kBehind});

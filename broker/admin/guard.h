@@ -50,7 +50,8 @@ struct GuardOptions {
   AnonymousAccess anonymous = {};
   CertificateLogins certificate_logins = CertificateLogins::kAll;
   bool passwords_without_tls = false;
-  bool logins_need_certificate = false;  // as on every listener with SASL
+  bool logins_need_certificate = false;     // as on every listener with SASL
+  bool passwords_only_for_reports = false;  // the listeners demand other logins
   std::vector<std::string> super_users = {};
   PrincipalRules principal_rules = {};
   Duration failure_delay = {};  // before a wrong password is answered

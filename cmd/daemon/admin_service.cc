@@ -63,6 +63,20 @@ bool LoginsNeedCertificate(const config::Options& options) {
   return has_sasl;
 }
 
+bool IsPasswordMechanism(const std::string& name) {
+  return name == "PLAIN" || name.starts_with("SCRAM");
+}
+
+// Every cluster is founded with a password, which must not be a way around other logins.
+bool ArePasswordsOnlyForReports(const config::Options& options) {
+  const auto demands_login = [&](const auto& each) { return options.DemandsLogin(each.name); };
+  const auto has_sasl = [&](const auto& each) { return UsesSasl(options.ProtocolOf(each.name)); };
+  const bool takes_passwords = std::ranges::any_of(options.listeners, has_sasl) &&
+                               std::ranges::any_of(options.sasl_mechanisms, IsPasswordMechanism);
+  return options.admin_login == config::AdminLogin::kAuto && !takes_passwords &&
+         std::ranges::any_of(options.listeners, demands_login);
+}
+
 Duration FailureDelayOf(const config::Options& options) {
   return std::chrono::milliseconds(
       metadata::ResolveBrokerSettings(options.broker_defaults).failed_login_delay_ms);
@@ -84,6 +98,7 @@ broker::admin::GuardOptions GuardOptionsOf(const config::Options& options, HttpP
           .certificate_logins = CertificateLoginsOf(options),
           .passwords_without_tls = options.sasl_plain_without_tls,
           .logins_need_certificate = LoginsNeedCertificate(options),
+          .passwords_only_for_reports = ArePasswordsOnlyForReports(options),
           .super_users = options.super_users,
           .principal_rules = options.tls_principal_rules,
           .failure_delay = FailureDelayOf(options)};
@@ -148,6 +163,8 @@ const broker::Realm* AdminService::LoginRealm() {
                                  .kerberos = parts_.kerberos,
                                  .mechanisms = options_.sasl_mechanisms,
                                  .plain_without_tls = options_.sasl_plain_without_tls});
+    if (ArePasswordsOnlyForReports(options_))
+      std::erase_if(realm_->mechanisms, IsPasswordMechanism);
   }
   return realm_ ? &*realm_ : nullptr;
 }

@@ -232,6 +232,11 @@ class MutualTls(DoorsTest):
         self.assert_closed_to(self.cluster.properties("SSL", None), "https", tls=self.cluster.authority.context())
         self.assert_open_to(self.cluster.properties("SSL", "app"), "https", tls=self.cluster.authority.context(self.cluster.client("app")))
 
+    def test_a_password_only_scrapes(self):
+        for door in (Door("admin", "GET", "/metrics"), RECORDS, Door("admin", "POST", "/v1/balance/mode/off"), Door("registry", "GET", "/subjects")):
+            self.assertEqual(200 if door.path == "/metrics" else 403, doors.knock(door, self.urls(), authorization=self.basic("alice"))[0])
+        self.assertIn("authentication failed", self.list_brokers(self.cluster.properties("SASL_PLAINTEXT", "alice")).stderr)
+
 
 class Acls(DoorsTest):
     LISTENER = "PLAINTEXT"
