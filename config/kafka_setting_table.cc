@@ -15,8 +15,8 @@ constexpr KafkaSetting kKafkaSettings[] = {
     NoEffect("alter.log.dirs.replication.quota.window.num", kThrottleWindow),
     NoEffect("alter.log.dirs.replication.quota.window.size.seconds", kThrottleWindow),
     Protective("authorizer.class.name", AnyValue(),
-               "authorization is a cluster-wide setting; ACLs are NOT enforced until you run "
-               "`kronika rights enforce`"),
+               "authorization is a cluster-wide setting; this line only checks it, and "
+               "`kronika rights enforce` switches it on"),
     Honoured("auto.create.topics.enable"),
     Honoured("auto.leader.rebalance.enable"),
     NoEffect("background.threads", kThreadPool),

@@ -63,7 +63,7 @@ std::string_view ActionFor(std::string_view name, std::string_view value, const 
     return "there are no dedicated controllers; leave this node out, or add a client listener to "
            "run it as a broker";
   if (name == "authorizer.class.name")
-    return "all clients have full access until you run `kronika rights enforce`";
+    return "ACLs apply only after `kronika rights enforce`; `kronika rights show` has the mode";
   if (options.HasSecurity() && (name.ends_with("plain.sasl.jaas.config") ||
                                 name.ends_with("sasl.server.callback.handler.class")))
     return "JAAS users and Java classes are not loaded; create users with `kronika user`, or "

@@ -116,6 +116,14 @@ std::string NameOfListener(std::string_view listener) {
   return InCapitals(listener.substr(0, listener.find("://")));
 }
 
+// A key of the node file that restricts access, without the prefix that it needs here.
+bool IsBareSecurityKey(std::string_view name) {
+  constexpr std::string_view kFamilies[] = {"admin_", "console",  "kerberos_", "listener_protocols",
+                                            "oauth_", "peer_tls", "sasl_",     "tls_"};
+  return std::ranges::count(OptionTable(), name, &OptionDefinition::name) > 0 &&
+         std::ranges::any_of(kFamilies, [name](auto family) { return name.starts_with(family); });
+}
+
 class Translation {
  public:
   explicit Translation(const Properties& properties) : properties_(properties) {}
@@ -134,6 +142,9 @@ class Translation {
     for (auto& [name, why] : out_.ignored) {
       if (const KafkaSetting* setting = FindLostProtection(name, properties_, listeners))
         out_.lost_protections[name] = why = InPropertiesForm(setting->why, {});
+      if (IsBareSecurityKey(name)) out_.lost_protections[name] = why;
+      if (RequiresCertificatesOfNobody(name))
+        out_.lost_protections[name] = why = "there is no such listener; correct its name";
     }
     return std::move(out_);
   }
@@ -141,6 +152,19 @@ class Translation {
  private:
   void Ignore(std::string_view name, std::string_view why) {
     out_.ignored.push_back({std::string(name), std::string(why)});
+  }
+
+  // listener.name.NAME.ssl.client.auth=required, with a mistyped NAME.
+  bool RequiresCertificatesOfNobody(std::string_view name) const {
+    constexpr std::string_view kBefore = "listener.name.", kAfter = ".ssl.client.auth";
+    if (!name.starts_with(kBefore) || !name.substr(kBefore.size()).ends_with(kAfter) ||
+        InCapitals(ValueOf(properties_, name)) != "REQUIRED")
+      return false;
+    const std::string listener =
+        InCapitals(name.substr(kBefore.size(), name.size() - kBefore.size() - kAfter.size()));
+    return !IsOfControllers(listener) &&
+           std::ranges::count(Split(ValueOf(properties_, "listeners")), listener, NameOfListener) ==
+               0;
   }
 
   void Set(std::string_view key, std::string_view value, std::string_view origin) {

@@ -153,8 +153,10 @@ int Start(const Arguments& arguments) {
     return kExitUsage;
   }
   process.protective_settings = ProtectiveSettings(*options, arguments.Text("--config"));
-  const auto problems = process.protective_settings.Problems(
-      !arguments.Has("--bootstrap") || arguments.Text("--initial-rights") == "enforce");
+  const bool founds_enforced = arguments.Text("--initial-rights") == "enforce";
+  if (founds_enforced) process.protective_settings.ExpectInitialEnforcement();
+  const auto problems =
+      process.protective_settings.Problems(!arguments.Has("--bootstrap") || founds_enforced);
   for (const Error& problem : problems) PrintError(problem);
   if (!problems.empty()) return kExitUsage;
   while (true) {

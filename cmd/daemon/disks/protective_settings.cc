@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <optional>
 #include <utility>
@@ -36,13 +37,16 @@ std::optional<metadata::Identity> FindIdentityIn(const std::filesystem::path& da
 bool IsUnchangedSinceLastStart(const std::string& node_file,
                                const std::filesystem::path& data_dir) {
   const auto identity = FindIdentityIn(data_dir);
-  struct stat file{};
-  if (!identity || identity->boot_epoch == 0 || ::stat(node_file.c_str(), &file) != 0) return false;
+  struct stat file{}, link{};
+  if (!identity || identity->boot_epoch == 0 || ::stat(node_file.c_str(), &file) != 0 ||
+      ::lstat(node_file.c_str(), &link) != 0)
+    return false;
+  const auto changed = std::max(std::pair(file.st_ctim.tv_sec, file.st_ctim.tv_nsec),
+                                std::pair(link.st_ctim.tv_sec, link.st_ctim.tv_nsec));
   const auto is_written_later = [&](std::string_view name) {
     struct stat other{};
     return ::stat((data_dir / name).c_str(), &other) == 0 &&
-           std::pair(file.st_ctim.tv_sec, file.st_ctim.tv_nsec) <
-               std::pair(other.st_mtim.tv_sec, other.st_mtim.tv_nsec);
+           changed < std::pair(other.st_mtim.tv_sec, other.st_mtim.tv_nsec);
   };
   return is_written_later(metadata::kDirectoryLock) && is_written_later(metadata::kIdentityFile);
 }
@@ -76,6 +80,11 @@ ProtectiveSettings::ProtectiveSettings(const config::Options& options, const std
   }
 }
 
+void ProtectiveSettings::ExpectInitialEnforcement() {
+  const auto identity = FindIdentityIn(data_dir_);
+  has_late_initial_rights_ = identity && identity->access.rights != metadata::RightsMode::kEnforce;
+}
+
 std::vector<Error> ProtectiveSettings::Problems(bool will_enforce_acls) const {
   if (!unreadable_.empty()) return unreadable_;
   std::vector<Error> out;
@@ -104,7 +113,7 @@ Status ProtectiveSettings::Record() const {
 }
 
 bool ProtectiveSettings::has_new_authorizer() const {
-  return added_.contains(std::string(config::kAuthorizerSetting));
+  return has_late_initial_rights_ || added_.contains(std::string(config::kAuthorizerSetting));
 }
 
 Status ProtectiveSettings::AcceptAuthorizer(metadata::RightsMode mode) {
@@ -114,8 +123,9 @@ Status ProtectiveSettings::AcceptAuthorizer(metadata::RightsMode mode) {
     return Fail(ErrorCode::kInvalidArgument,
                 "the cluster does not enforce ACLs, and this setting cannot switch that on; start "
                 "without it, and run `kronika rights enforce` (docs/secure/rights.md)",
-                name);
+                has_late_initial_rights_ ? "--initial-rights" : name);
   }
+  has_late_initial_rights_ = false;
   added_.erase(name);
   IgnoreError(Record(), "the next start checks the cluster again");
   return {};

@@ -20,6 +20,9 @@ class ProtectiveSettings {
   // `node_file` is the path from which `options` were loaded. Only reads.
   ProtectiveSettings(const config::Options& options, const std::string& node_file);
 
+  // For `--initial-rights enforce`. If the cluster was founded otherwise, it counts as a new
+  // authorizer at each start.
+  void ExpectInitialEnforcement();
   // `will_enforce_acls`: what to assume of the cluster of a directory that is not formatted yet.
   std::vector<Error> Problems(bool will_enforce_acls) const;
   // Only for the holder of the directory's lock. Writes nothing if the file is current.
@@ -34,6 +37,7 @@ class ProtectiveSettings {
   metadata::ConfigMap values_;
   metadata::ConfigMap added_;  // those of `values_` that are new here, each with its way out
   std::vector<Error> unreadable_;
+  bool has_late_initial_rights_ = false;
 };
 
 }  // namespace kronika::cmd

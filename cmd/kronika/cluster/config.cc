@@ -150,8 +150,13 @@ std::vector<Error> ProblemsOfNodeFile(const Arguments& arguments, std::string_vi
     }
     if (const Status dirs = ReportDataDirs(options); !dirs) report.problems.push_back(dirs.error());
   }
-  for (Error& problem : ProtectiveSettings(options, sources->yaml_name).Problems(true))
-    report.problems.push_back(std::move(problem));
+  const ProtectiveSettings protective(options, sources->yaml_name);
+  for (Error& problem : protective.Problems(true)) report.problems.push_back(std::move(problem));
+  if (protective.has_new_authorizer()) {
+    PrintMessage(
+        "warning: with authorizer.class.name the broker does not start unless its cluster enforces "
+        "ACLs, which is not checked here; see `kronika rights show`");
+  }
   const TlsFiles clients{.certificate = options.tls_certificate,
                          .key = options.tls_key,
                          .authority = options.tls_client_authority};

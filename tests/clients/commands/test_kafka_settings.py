@@ -83,6 +83,9 @@ class ProtectiveSettings(unittest.TestCase):
         self.write("log.cleaner.enable=false")
         self.assertEqual(2, run([BINARY, "config", "check", self.file], check=False).returncode)
         self.assert_stops("log.cleaner.enable): Kronika cannot honour")
+        for line, cause in (("admin_login=required", "kronika.admin_login"), ("listener.name.typo.ssl.client.auth=required", "no such listener")):
+            self.write(line)
+            self.assert_stops(cause)
         self.file = older
         self.assert_stops("max.connections.per.ip.overrides): Kronika cannot honour")
 
@@ -123,7 +126,9 @@ class ProtectiveSettings(unittest.TestCase):
         self.write(AUTHORIZER)
         for _ in range(2):  # a refused start does not count as a run
             self.assert_stops("authorizer.class.name): the cluster does not enforce ACLs")
+        self.assertIn("does not start unless", run([BINARY, "config", "check", self.file]).stderr)
         self.write(root)
+        self.assert_stops("--initial-rights): the cluster does not enforce ACLs", "--bootstrap", "--initial-rights", "enforce")
         with self.start():
             run([BINARY, "rights", "enforce", "-b", self.port])
         self.write(AUTHORIZER, root)
