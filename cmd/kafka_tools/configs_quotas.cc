@@ -79,6 +79,7 @@ Status AlterClientConfigs(client::Cluster& cluster, const NamedEntities& entitie
     if (text && !changes.back().value)
       return BadInput(
           fmt::format("Cannot parse quota configuration value for {}: {}", name, *text));
+    if (text) KRONIKA_TRY(client::CheckNewQuota(filter.names));
   }
   KRONIKA_ASSIGN(const auto present, client::DescribeQuotas(cluster, filter));
   for (const metadata::QuotaSet& change : changes) {

@@ -20,17 +20,25 @@ bool HasPrincipalType(std::string_view name) {
   return name.starts_with(kUserPrefix) || name.starts_with(kGroupPrefix);
 }
 
+bool HasOuterWildcard(std::string_view name) {
+  return name.starts_with('*') || name.ends_with('*');
+}
+
+Status CheckIsNoPattern(std::string_view what, std::string_view name) {
+  if (!HasOuterWildcard(name)) return {};
+  return CannotMatch(
+      "'{}' would be treated as the literal name of a {}, not as a wildcard: name each one", name,
+      what);
+}
+
 // The name of one user or user group, without the type.
 Status CheckPrincipalName(std::string_view what, std::string_view name) {
   if (name.empty()) return CannotMatch("the name of the {} is empty", what);
   KRONIKA_TRY(CheckNoOuterBlanks(what, name));
-  if (HasPrincipalType(name))
+  if (HasPrincipalType(name) || name.starts_with("user:") || name.starts_with("group:"))
     return CannotMatch("'{}' is not the name of a {}: specify it without '{}'", name, what,
                        name.substr(0, name.find(':') + 1));
-  if (!name.ends_with('*')) return {};
-  return CannotMatch(
-      "'{}' would be treated as the literal name of a {}, not as a wildcard: name each one", name,
-      what);
+  return CheckIsNoPattern(what, name);
 }
 
 Status CheckAclPrincipal(std::string_view principal) {
@@ -46,17 +54,27 @@ Status CheckAclPrincipal(std::string_view principal) {
   return CheckPrincipalName("user", name);
 }
 
+// No connection comes from the address on which servers listen for all.
+Status CheckIsClientAddress(std::string_view address) {
+  if (address != "0.0.0.0" && address != "::" && address != "0:0:0:0:0:0:0:0") return {};
+  return CannotMatch("no client has the address {}: leave it out to mean every client", address);
+}
+
 Status CheckAclResource(const Acl& acl) {
   const std::string& name = acl.name;
   if (name == kWildcard && acl.pattern == PatternType::kLiteral) return {};
   if (name.empty()) return CannotMatch("the name of the resource is empty");
   KRONIKA_TRY(CheckNoOuterBlanks("resource", name));
-  if (name.ends_with('*')) {
+  if (HasOuterWildcard(name)) {
     return CannotMatch(
         "'{}': the wildcard * is valid only as a whole literal name; to match a prefix, specify it "
         "without * and choose the pattern PREFIXED (--prefix)",
         name);
   }
+  const bool fits_user = name.starts_with(kUserPrefix) ||
+                         (acl.pattern != PatternType::kLiteral && kUserPrefix.starts_with(name));
+  if (acl.type == ResourceType::kUser && !fits_user)
+    return CannotMatch("a user as a resource has the form User:NAME, not '{}'", name);
   const bool fits_topic = std::ranges::all_of(name, [](unsigned char letter) {
     return std::isalnum(letter) != 0 || letter == '.' || letter == '_' || letter == '-';
   });
@@ -105,6 +123,7 @@ std::set<Operation> OperationsOf(ResourceType type) {
 Status CheckCanMatch(const Acl& acl) {
   KRONIKA_TRY(CheckAclPrincipal(acl.principal));
   if (!IsMembership(acl)) {
+    KRONIKA_TRY(CheckIsClientAddress(acl.host));
     KRONIKA_TRY(CheckAclResource(acl));
     return CheckAclOperation(acl);
   }
@@ -119,7 +138,11 @@ Status CheckQuotaName(std::string_view type, std::string_view name) {
         "'{}' would be treated as a literal name: use --default-{}, or <default> in the console",
         name, type);
   }
-  if (type != "user") return CheckNoOuterBlanks(type, name);
+  if (type == "ip") KRONIKA_TRY(CheckIsClientAddress(name));
+  if (type != "user") {
+    KRONIKA_TRY(CheckNoOuterBlanks(type, name));
+    return CheckIsNoPattern(type, name);
+  }
   if (name.starts_with(kGroupPrefix))
     return CannotMatch("user groups have no quotas: set one for each member of {}", name);
   return CheckPrincipalName(type, name);

@@ -263,6 +263,12 @@ class OneBroker(CommandTest):
                             ("acl add --user-group shpo --topic t --producer --dry-run", "Group:shpo has no members"),
                             ("kafka-acls --add --deny-principal Group:shpo --topic t", "Group:shpo has no members"),
                             ("kafka-acls --add --deny-principal Group:* --topic t", "not as a wildcard"),
+                            ("kafka-acls --add --deny-principal User:u --group '*-prod'", "wildcard"),
+                            ("kafka-acls --add --deny-principal User:u --user-principal dora --operation CreateTokens", "User:NAME"),
+                            ("kafka-acls --add --deny-principal User:u --deny-host 0.0.0.0 --topic t", "no client has the address"),
+                            ("kafka-acls --add --deny-principal User:user:u --topic t", "without 'user:'"),
+                            ("kafka-configs --alter --user Group:g --add-config producer_byte_rate=9", "have no quotas"),
+                            ("kafka-configs --alter --client 'app-*' --add-config producer_byte_rate=9", "not as a wildcard"),
                             ("kafka-acls --add --deny-principal User:u --topic fine --topic t.*", "wildcard")):
             self.assertIn(cause, self.call(line, code=1))
         self.assertEqual(before, self.json("acl list"))
