@@ -124,6 +124,22 @@ TEST_F(MirrorLinkWork, ANewTopicGetsItsDenyRulesBeforeItIsCreated) {
   EXPECT_EQ(Round(), Lines{});
 }
 
+TEST_F(MirrorLinkWork, TheFirstAdministratorsRulesWaitUntilThisClusterUsesAcls) {
+  link_.acls = metadata::AclScope::kMirrored;
+  link_.copies_offsets = false;
+  source_.Serve<kafka::DescribeAclsRequest>([](const auto&, auto& out) {
+    for (std::int8_t type = 2; type <= 5; ++type) {
+      out.resources.push_back({.resource_type = type,
+                               .resource_name = type == 4 ? "kafka-cluster" : "*",
+                               .pattern_type = 3,
+                               .acls = {{"User:admin", "*", 2, 3}}});
+    }
+  });
+  EXPECT_FALSE(Mentions(Round(), "add t"));
+  image_.rights = metadata::RightsMode::kReport;
+  EXPECT_TRUE(Mentions(Round(), "add t"));
+}
+
 TEST_F(MirrorLinkWork, CopiesThatReachALocalTopicOrHaveNoEffectAreAProblem) {
   const auto problems_with = [&](const Acl& copy) {
     image_.mirrored_acls = {};

@@ -4,6 +4,7 @@
 #include <functional>
 #include <iterator>
 
+#include "cmd/services/backup/migration/copy_check.h"
 #include "cmd/services/mirror/control/local_groups.h"
 #include "cmd/services/mirror/control/topic_relation.h"
 #include "proto/kafka/constants.h"
@@ -176,7 +177,13 @@ Result<std::optional<SourceAcls>> ReadSourceAcls(Session& session, const metadat
   if (IsLinkBack(session.link)) {
     for (Acl& acl : image.acls.Find(metadata::kAclsAndMemberships)) ours.insert(std::move(acl));
   }
+  // Clusters that never use authorization have these too. They are copied once this one does.
+  const auto are_unused = [&](const client::Acls& acls) {
+    return image.rights == metadata::RightsMode::kOff && backup::OnlyOfFirstAdministrator(acls);
+  };
   SourceAcls out;
+  if (are_unused(*listed)) out.narrowed.swap(*listed);
+  if (are_unused(ours)) ours.clear();
   if (listed->empty() && ours.empty()) return out;
   KRONIKA_ASSIGN(const auto resources, ReadResources(session, image, known, *listed, ours));
   KRONIKA_ASSIGN(out.wanted, NarrowAcls(*listed, resources));
