@@ -78,12 +78,17 @@ Result<broker::MirrorReport> MirrorAdmin::CurrentReport(const std::string& name)
 }
 
 Result<mirror::inspect::CheckResponse> MirrorAdmin::Check(
-    const mirror::inspect::CheckRequest& request) const {
+    mirror::inspect::CheckRequest request) const {
+  request.knows_acl_scopes = true;
   KRONIKA_ASSIGN(auto out, Inspect(request));
   if (request.link.narrows_acls() && !out.knows_acl_scopes) {
-    out.refusals.push_back("the release of broker " + access_.address.Describe() +
-                           " cannot narrow a link's ACLs to what it mirrors; upgrade that cluster, "
-                           "or give a new link --no-acls, or --all-acls for a whole standby");
+    out.refusals.push_back(
+        "the release of broker " + access_.address.Describe() +
+        " cannot narrow a link's ACLs to what it mirrors; " +
+        (request.link.acls == metadata::AclScope::kMirroredBack
+             ? "upgrade the old source, and run `kronika cluster upgrade` there"
+             : "upgrade that cluster, or give a new link --no-acls, or --all-acls for a whole "
+               "standby"));
   }
   return out;
 }

@@ -40,7 +40,7 @@ class MirrorAdmin {
   // As Report(), once this broker has had time to catch up with the controller. Needs ALTER.
   Result<broker::MirrorReport> CurrentReport(const std::string& name) const;
   // Adds a refusal if the broker's release would not keep to the link's scope.
-  Result<mirror::inspect::CheckResponse> Check(const mirror::inspect::CheckRequest& request) const;
+  Result<mirror::inspect::CheckResponse> Check(mirror::inspect::CheckRequest request) const;
   Result<broker::PromotionResponse> Promote(const broker::PromotionRequest& request) const;
 
   template <class Request>

@@ -79,15 +79,17 @@ Result<Remainder> CompareForReversal(const MirrorAdmin& old, const ReversalPlan&
 }
 
 // Returns those of `grants` that the link has copied.
-Result<std::vector<SentAcl>> RevokeCopies(const MirrorAdmin& current, const Uuid& link,
-                                          std::span<const SentAcl> grants, bool dry_run) {
-  std::vector<SentAcl> out;
+Result<mirror::inspect::RevokeResponse> RevokeCopies(const MirrorAdmin& current, const Uuid& link,
+                                                     std::span<const SentAcl> grants,
+                                                     bool dry_run) {
+  mirror::inspect::RevokeResponse out;
   while (!grants.empty()) {
     const auto asked = grants.first(std::min(grants.size(), kRequestAclsMax));
     grants = grants.subspan(asked.size());
     KRONIKA_ASSIGN(const auto found, current.Inspect(mirror::inspect::RevokeRequest{
                                          link, {asked.begin(), asked.end()}, dry_run}));
-    out.insert(out.end(), found.begin(), found.end());
+    out.copies.insert(out.copies.end(), found.copies.begin(), found.copies.end());
+    out.possible = found.possible;
   }
   return out;
 }
@@ -105,11 +107,14 @@ Status FindRevokedCopies(const Invocation& call, const OldSource& old, Reversal&
         "link last copied them; remove those in the cluster that took over");
     return {};
   }
-  KRONIKA_ASSIGN(out.revoked, std::move(found));
+  if (!found) return std::unexpected(std::move(found).error());
+  const DifferenceKind kind =
+      found->possible ? DifferenceKind::kRevokedHere : DifferenceKind::kRevokedCopyStays;
   mirror::control::Differences named;
-  for (const SentAcl& each : out.revoked)
-    named.push_back({DifferenceKind::kRevokedHere, mirror::control::AclText(each.acl)});
-  std::ranges::move(DescribeDifferences(named, mirror::control::Effect::kPending),
+  for (const SentAcl& each : found->copies)
+    named.push_back({kind, mirror::control::AclText(each.acl)});
+  if (found->possible) out.revoked = std::move(found->copies);
+  std::ranges::move(DescribeDifferences(named, EffectOf(kind)),
                     std::back_inserter(out.remainder.notes));
   std::ranges::move(named, std::back_inserter(out.remainder.differences));
   return {};
@@ -153,7 +158,8 @@ Status CarryOutReversal(const MirrorAdmin& old, const ReversalPlan& plan) {
   }
   if (!records.empty()) KRONIKA_TRY(old.Change(records));
   for (const auto& keep : plan.kept) KRONIKA_TRY(old.Inspect(keep));
-  KRONIKA_TRY(old.InspectIfKnown(mirror::inspect::AdoptRequest{.link = link}));
+  KRONIKA_TRY(
+      old.InspectIfKnown(mirror::inspect::AdoptRequest{.link = link, .removes_revoked = true}));
   return old.Change({metadata::MirrorLinkPaused{.link = link, .paused = false}});
 }
 
@@ -257,9 +263,10 @@ std::string ReversalWarning(const Reversal& reversal) {
         "kept as " +
         FirstNames(names);
   }
-  for (const std::string& line :
-       DescribeDifferences(reversal.remainder.differences, mirror::control::Effect::kPending))
-    out += "; " + Printable(line);
+  for (const auto effect : {mirror::control::Effect::kPending, mirror::control::Effect::kLoses}) {
+    for (const std::string& line : DescribeDifferences(reversal.remainder.differences, effect))
+      out += "; " + Printable(line);
+  }
   return out;
 }
 

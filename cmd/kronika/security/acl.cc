@@ -12,6 +12,7 @@
 #include "cmd/client/admin/access.h"
 #include "cmd/client/admin/lockout.h"
 #include "cmd/kronika/security/acl_choice.h"
+#include "cmd/services/mirror/control/acl_scope.h"
 
 namespace kronika::cmd {
 namespace {
@@ -54,6 +55,14 @@ void TellOfMissing(const Acls& named, const Acls& found) {
   }
 }
 
+// A mirror link turns a wide rule into narrow ones, which its removal does not take along.
+void TellOfRemainingGrants(Cluster& cluster, const Acls& removed) {
+  const auto store = client::DescribeAclStore(cluster);
+  if (!store) return;
+  if (const auto remaining = mirror::control::DescribeRemainingGrants(*store, removed))
+    PrintMessage("warning: " + *remaining);
+}
+
 int AclAdd(const Arguments& arguments, Cluster& cluster, Format format) {
   const auto choice = AclChoice::Read(arguments);
   if (!choice) return UsageError(choice.error());
@@ -91,6 +100,7 @@ int Remove(const Arguments& arguments, Cluster& cluster, Format format) {
                               : !choice->Takes(acl, AclChoice::Reach::kNamed);
   });
   if (acls->empty()) {
+    if (choice->complete()) TellOfRemainingGrants(cluster, exact);
     return OperationError(
         {ErrorCode::kNotFound,
          "there is no such ACL; `kronika acl list` with the same options shows those that apply. "
@@ -117,6 +127,7 @@ int Remove(const Arguments& arguments, Cluster& cluster, Format format) {
     return OperationError(gone.error());
   client::AwaitAcl(cluster, *acls->rbegin(), /*present=*/false);
   Print(format, AclTable(*acls, "removed"));
+  TellOfRemainingGrants(cluster, choice->complete() ? exact : *acls);
   TellIfNotEnforced(cluster);
   return kExitOk;
 }

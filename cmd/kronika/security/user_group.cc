@@ -9,6 +9,7 @@
 #include "cmd/cli/watch.h"
 #include "cmd/client/admin/access.h"
 #include "cmd/client/admin/lockout.h"
+#include "cmd/services/mirror/control/acl_scope.h"
 #include "metadata/acl/unmatchable.h"
 
 namespace kronika::cmd {
@@ -75,6 +76,9 @@ int RemoveMembers(const Arguments& arguments, client::Cluster& cluster, Format f
   const client::Acls wanted = ReadMemberships(arguments);
   const auto present = client::DescribeAclStore(cluster);
   if (!present) return OperationError(present.error());
+  // A mirror link gives each member its own copy of the group's rules.
+  if (const auto remaining = mirror::control::DescribeRemainingGrants(*present, wanted))
+    PrintMessage("warning: " + *remaining);
   std::vector<metadata::AclFilter> filters;
   for (const metadata::Acl& each : wanted) {
     if (!present->Contains(each)) {

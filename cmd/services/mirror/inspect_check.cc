@@ -196,6 +196,7 @@ Result<client::Acls> CheckAcls(control::Session& session, const metadata::Image&
   if (client::IsDenied(read)) return {};  // the missing permission is named
   KRONIKA_ASSIGN(auto acls, std::move(read));
   if (!acls) return {};
+  KRONIKA_TRY(acls->complete);
   client::Acls added = acls->wanted;
   std::erase_if(added, [&](const auto& acl) { return image.acls.Contains(acl); });
   if (image.rights == metadata::RightsMode::kOff && !added.empty() &&
@@ -292,6 +293,12 @@ Result<CheckResponse> RunJob(const JobContext& context, const CheckRequest& requ
   // The controller checks these two as well, but a dry run does not reach it.
   KRONIKA_TRY(metadata::NeedsFormatVersion(*context.image, metadata::kVersionOfMirrors));
   KRONIKA_TRY(metadata::CheckAclScope(*context.image, link));
+  // Only a reversal asks for this, and its link back could have the wrong scope.
+  if (request.access_only && !request.knows_acl_scopes && link.copies_acls() &&
+      context.image->format_version >= metadata::kVersionOfAclScopes) {
+    return CheckResponse{.refusals = {"this command's release does not know which ACLs a link "
+                                      "copies; use `kronika mirror` of the broker's release"}};
+  }
   if (link.replication_factor > std::ssize(context.image->ExpectedBrokers()))
     return Fail(ErrorCode::kInvalidArgument, "--replication-factor exceeds the number of brokers");
   KRONIKA_ASSIGN(auto options, SourceOptions(context.profiles_dir, link));

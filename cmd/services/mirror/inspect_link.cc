@@ -37,7 +37,7 @@ Result<bool> RunJob(const JobContext& context, const AdoptRequest& request) {
   client::Cluster source(std::move(options));
   client::Cluster local(context.own);
   control::Session session{*link, source, local, *context.target};
-  KRONIKA_TRY(control::AdoptSettings(session, context.caller));
+  KRONIKA_TRY(control::AdoptSettings(session, context.caller, request.removes_revoked));
   return true;
 }
 
@@ -49,20 +49,22 @@ Result<GrantsRequest::Response> RunJob(const JobContext& context, const GrantsRe
   KRONIKA_ASSIGN(const auto read, control::ReadSourceAcls(session, *context.image));
   GrantsRequest::Response out;
   if (!read) return out;
+  KRONIKA_TRY(read->complete);
   for (const metadata::Acl& acl : control::FindGrantsOnlyAtSource(*context.image, read->wanted))
     out.push_back({acl});
   return out;
 }
 
 Result<RevokeRequest::Response> RunJob(const JobContext& context, const RevokeRequest& request) {
-  RevokeRequest::Response out;
+  // Until then, the controller may have a release that refuses every record of an ended link.
+  RevokeResponse out{.possible = context.image->format_version >= metadata::kVersionOfAclScopes};
   metadata::Records records;
   for (const SentAcl& each : request.grants) {
     if (!LinkOwns(*context.image, request.link, each.acl)) continue;
-    out.push_back(each);
+    out.copies.push_back(each);
     records.emplace_back(metadata::MirrorAclSet{request.link, each.acl, false});
   }
-  if (!request.dry_run && !records.empty())
+  if (out.possible && !request.dry_run && !records.empty())
     KRONIKA_TRY(context.target->Change(context.caller, records));
   return out;
 }

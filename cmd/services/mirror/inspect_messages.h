@@ -39,8 +39,10 @@ struct CheckRequest {
   static constexpr std::string_view kPath = "/v1/mirror/inspect/check";
   metadata::MirrorLink link = {};  // an empty source_cluster accepts any other cluster
   bool access_only = false;        // only the source's identity and the permissions there
+  bool knows_acl_scopes = false;   // an earlier command reads each scope as kAll
   static void Fields(auto& io, auto& self) {
     io(self.link, self.access_only);
+    if (io.HasMore()) io(self.knows_acl_scopes);
     io.IgnoreRest();
   }
 };
@@ -225,9 +227,11 @@ struct AdoptRequest {
   using Response = bool;  // false: the metadata version is too low
   static constexpr std::string_view kPath = "/v1/mirror/inspect/adopt";
   Uuid link = {};
-  bool dry_run = false;  // only checks the metadata version
+  bool dry_run = false;          // only checks the metadata version
+  bool removes_revoked = false;  // an earlier command has not shown the operator those grants
   static void Fields(auto& io, auto& self) {
     io(self.link, self.dry_run);
+    if (io.HasMore()) io(self.removes_revoked);
     io.IgnoreRest();
   }
 };
@@ -252,9 +256,18 @@ struct GrantsRequest {
   }
 };
 
+struct RevokeResponse {
+  std::vector<SentAcl> copies = {};
+  bool possible = true;  // false: the metadata version is too low, so they stay
+  static void Fields(auto& io, auto& self) {
+    io(self.copies, self.possible);
+    io.IgnoreRest();
+  }
+};
+
 // Removes those of these grants that an ended link has copied, and responds with them.
 struct RevokeRequest {
-  using Response = std::vector<SentAcl>;
+  using Response = RevokeResponse;
   static constexpr std::string_view kPath = "/v1/mirror/inspect/revoke";
   Uuid link = {};
   std::vector<SentAcl> grants = {};

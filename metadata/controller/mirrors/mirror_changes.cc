@@ -251,6 +251,12 @@ std::optional<Record> RevocationByEndedLink(const Image& image, const Record& re
 Status CheckAclScope(const Image& image, const MirrorLink& link) {
   const Status known = NeedsFormatVersion(image, kVersionOfAclScopes);
   if (known || !link.narrows_acls()) return {};
+  if (link.acls == AclScope::kMirroredBack) {
+    return Fail(ErrorCode::kUnsupported,
+                "upgrade the old source first, since the link back narrows its ACLs to what it "
+                "mirrors: " +
+                    known.error().text);
+  }
   return Fail(ErrorCode::kUnsupported,
               fmt::format("cannot narrow the link's ACLs to what it mirrors: {}; a new link can "
                           "instead have --no-acls, or --all-acls for a whole standby",

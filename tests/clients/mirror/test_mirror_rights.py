@@ -131,6 +131,57 @@ class Rights(MirrorTest):
         self.acl(east, "remove", "wide-stays", "read", "--topic=*")
         self.assertFalse(self.may(east, "wide-stays", "read", *topic), "no narrowed copy has come back")
 
+    def reverse(self):
+        """Returns the link back."""
+        back = Link(self.source, self.name)
+        self.addCleanup(self.remove_link, back)
+        self.link("reverse", "--old-admin", admin_of(self.source), "--source", self.cluster.bootstrap, "--yes")
+        return back
+
+    def test_a_link_back_hides_no_copy_and_keeps_what_serves_other_topics(self):
+        east, west = self.source, self.cluster
+        topic = ("--topic", self.source_topic("orders", records=1))
+        self.add_team(east, topic[1], "member")
+        self.acl(east, "add", "wide", "read", "--topic=*")
+        self.acl(east, "add", "shop", "write", *topic, "--topic", self.payroll)
+        for prefix in ("kept-", "gone-"):
+            self.acl(east, "add", "shop", "write", "--transactional-id", prefix, "--prefix")
+        self.create_link()
+        self.link("promote", QUICK)
+        back = self.reverse()
+        for site in (west, east):
+            self.assertRegex(self.acl(site, "remove", "wide", "read", "--topic=*", check=False).stderr,
+                             f"still grant.*-wide READ on TOPIC {topic[1]};")
+            self.assertRegex(site.command("user-group", "remove", f"{self.name}-team", f"{self.name}-member", check=False).stderr,
+                             f"still grant.*-member READ on TOPIC {topic[1]};")
+        for user, operation in (("wide", "read"), ("member", "read"), ("shop", "write")):
+            self.acl(west, "remove", user, operation, *topic)
+        self.acl(west, "remove", "shop", "write", "--transactional-id", "gone-", "--prefix")
+        back("promote", QUICK)
+        expected = {("wide", "read", *topic): False, ("member", "read", *topic): False, ("shop", "write", *topic): False,
+                    ("shop", "write", "--transactional-id", "kept-1"): True, ("shop", "write", "--transactional-id", "gone-1"): False}
+        self.assertEqual(expected, {question: self.may(east, *question) for question in expected})
+
+    def test_a_local_reader_stays_closed_and_a_partial_link_back_loses_no_deny_rule(self):
+        east, west = self.source, self.cluster
+        orders, local = self.source_topic("orders", records=1), f"{self.name}-local"
+        self.source_topic("other")
+        self.acl(east, "add", "app", "read", "--topic", orders, "--group=*")
+        self.create_link()
+        self.link("promote", "--topic", orders, QUICK)
+        for topic in (orders, self.payroll):
+            backups.commit(west, local, topic, {0: 0})
+        self.acl(east, "add", "later", "read", "--topic", orders)
+        self.wait(lambda: self.may(west, "later", "read", "--topic", orders), "a round has begun")
+        self.acl(east, "remove", "later", "read", "--topic", orders)
+        self.wait(lambda: not self.may(west, "later", "read", "--topic", orders), "a round has seen the local group")
+        self.assertFalse(self.may(west, "app", "read", "--group", local))
+        self.acl(west, "add", "app", "read", "--topic", orders, "--deny")
+        back = self.reverse()
+        self.assertRegex(back.refusal("promote", QUICK), f"lacks these DENY rules.*-app READ on TOPIC {orders}")
+        self.acl(east, "add", "app", "read", "--topic", orders, "--deny")
+        back("promote", QUICK)
+
 
 if __name__ == "__main__":
     results.main()

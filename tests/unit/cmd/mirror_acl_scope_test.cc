@@ -102,6 +102,34 @@ TEST(MirrorAclScope, TooManyRulesAreAnErrorAndNoPartialCopy) {
     source.insert(OnTopic("*", std::to_string(i)));
   }
   EXPECT_FALSE(NarrowAcls(source, resources));
+  source.insert(Denying(OnTopic("2", "banned")));
+  const client::Acls copies = {OnTopic("1", "1"), OnTopic("1", "revoked"), Denying(OnTopic("3"))};
+  EXPECT_EQ(
+      NarrowRestrictions(source, resources, copies),
+      (client::Acls{OnTopic("1", "1"), Denying(OnTopic("2", "banned")), Denying(OnTopic("3"))}));
+}
+
+TEST(MirrorAclScope, IdsUnderAPrefixThatStaysNeedNoCopyOfAWideRule) {
+  const client::Acls source = {OnTopic("a"), OnTopic("a", "admin"), OnTransactionalId("job-~"),
+                               OnTransactionalId("*", "admin")};
+  const client::Acls expected = {OnTopic("a"), OnTopic("a", "admin"), OnTransactionalId("job-~"),
+                                 OnTransactionalId("job-~", "admin"),
+                                 OnTransactionalId("x", "admin")};
+  EXPECT_EQ(NarrowAcls(source, {.topics = {"a"}, .transactional_ids = {"job-1", "x"}}).value(),
+            expected);
+}
+
+TEST(MirrorAclScope, TheCacheFollowsEachInput) {
+  NarrowingCache cache;
+  client::Acls source = {OnTopic("*"), RuleOn(ResourceType::kGroup, "g")};
+  MirroredResources resources{.topics = {"a"}};
+  EXPECT_EQ(cache.Narrow(source, resources).value(), client::Acls{OnTopic("a")});
+  resources.topics = {"b"};
+  EXPECT_EQ(cache.Narrow(source, resources).value(), client::Acls{OnTopic("b")});
+  resources.is_unused_group = [](std::string_view) { return true; };
+  EXPECT_EQ(cache.Narrow(source, resources).value().size(), 2U);
+  source.erase(OnTopic("*"));
+  EXPECT_EQ(cache.Narrow(source, resources).value(), client::Acls{});
 }
 
 TEST(MirrorAclScope, AMembershipThatOnlyRestrictsIsNoGrant) {

@@ -1,5 +1,7 @@
-// What `kronika mirror reverse` reads of the old source's topics, from a fake broker.
+// What `kronika mirror reverse` asks of both clusters. The old source's topics are a fake broker's.
+#include "broker/rpc/payload_fields.h"
 #include "cmd/services/mirror/inspect_jobs.h"
+#include "metadata/image/format_version.h"
 #include "proto/kafka/list_offsets.h"
 #include "tests/unit/cmd/fake_broker.h"
 
@@ -65,6 +67,39 @@ TEST_F(MirrorOldEnds, OnlyATopicWhoseLeaderHasMovedIsReadAgain) {
   error_once_ = kafka::KafkaError::kNotLeaderOrFollower;
   ExpectAllEnds();
   EXPECT_EQ(requests_, 3);
+}
+
+// As an earlier release sends it: without the last field.
+template <class Request>
+Request FromEarlierCommand(const Request& request) {
+  std::string payload = broker::WritePayload(request);
+  payload.pop_back();
+  return broker::ReadPayload<Request>(AsBytes(payload), "malformed").value();
+}
+
+TEST(MirrorReversalJobs, ACommandThatKnowsNoScopesMayNotReverse) {
+  const auto image = std::make_shared<metadata::Image>();
+  image->format_version = metadata::kVersionOfAclScopes;
+  JobContext context;
+  context.image = image;
+  const CheckRequest check{.access_only = true, .knows_acl_scopes = true};
+  const CheckResponse response = RunJob(context, FromEarlierCommand(check)).value();
+  EXPECT_TRUE(response.refusals.at(0).contains("of the broker's release"));
+  EXPECT_FALSE(FromEarlierCommand(AdoptRequest{.removes_revoked = true}).removes_revoked);
+}
+
+TEST(MirrorReversalJobs, RevokedCopiesAreOnlyNamedBeforeTheUpgrade) {
+  const metadata::Acl copy{.name = "a", .principal = "User:u"};
+  const Uuid link{{1}};
+  const auto image = std::make_shared<metadata::Image>();
+  image->format_version = metadata::kVersionOfAclScopes - 1;
+  image->acls.Add(copy);
+  image->mirrored_acls.Set(copy, link);
+  JobContext context;  // it has no target to change
+  context.image = image;
+  const RevokeResponse response = RunJob(context, RevokeRequest{link, {{copy}}}).value();
+  EXPECT_FALSE(response.possible);
+  EXPECT_EQ(response.copies.at(0).acl, copy);
 }
 
 }  // namespace

@@ -21,6 +21,8 @@ TEST(MirrorAcls, ANarrowedScopeIsStoredFromItsVersionOn) {
   const Records created = {LinkWith(AclScope::kMirroredBack)};
   World earlier = World::Registered(1, kVersionOfAclScopes - 1);
   EXPECT_EQ(ChangeMirrors(earlier.View(), created).error().code, ErrorCode::kUnsupported);
+  EXPECT_TRUE(
+      ChangeMirrors(earlier.View(), created).error().text.starts_with("upgrade the old source"));
   EXPECT_FALSE(earlier.Apply(created));
   EXPECT_TRUE(ChangeMirrors(earlier.View(), {LinkWith(AclScope::kAll)}));
   World later = World::Registered(1, kVersionOfAclScopes);

@@ -10,6 +10,7 @@
 #include "base/plural.h"
 #include "base/text/name_list.h"
 #include "cmd/services/backup/migration/copy_check.h"
+#include "cmd/services/mirror/control/differences.h"
 #include "cmd/services/mirror/control/topic_relation.h"
 
 namespace kronika::mirror::control {
@@ -30,12 +31,27 @@ bool NamesOneResource(const Acl& acl) {
   return acl.pattern == PatternType::kLiteral && acl.name != metadata::kWildcard;
 }
 
-auto NamesCoveredBy(const Acl& acl, const ResourceNames& names) {
+// The names that a rule covers stand together, and begin here.
+auto FirstCandidate(const Acl& acl, const ResourceNames& names) {
   const bool covers_all = acl.pattern == PatternType::kLiteral && acl.name == metadata::kWildcard;
-  const auto first = covers_all ? names.begin() : names.lower_bound(acl.name);
+  return covers_all ? names.begin() : names.lower_bound(acl.name);
+}
+
+auto NamesCoveredBy(const Acl& acl, const ResourceNames& names) {
+  const auto first = FirstCandidate(acl, names);
   return std::ranges::subrange(first, std::find_if_not(first, names.end(), [&](const auto& name) {
                                  return CoversName(acl, name);
                                }));
+}
+
+bool CoversAny(const Acl& acl, const ResourceNames& names) {
+  const auto first = FirstCandidate(acl, names);
+  return first != names.end() && CoversName(acl, *first);
+}
+
+bool StartsWithAny(std::string name, const ResourceNames& prefixes) {
+  while (!name.empty() && !prefixes.contains(name)) name.pop_back();
+  return !name.empty();
 }
 
 // Without the memberships. Each member has its own copy of its group's rules.
@@ -79,13 +95,16 @@ class AclNarrower {
   }
 
  private:
+  bool IsFull() const { return out_.size() > kNarrowedAclsMax; }
+
   void Add(Acl acl, PatternType pattern, const std::string& name) {
     acl.pattern = pattern;
     acl.name = name;
-    if (out_.size() <= kNarrowedAclsMax) out_.insert(std::move(acl));
+    if (!IsFull()) out_.insert(std::move(acl));
   }
 
   void AddForEach(const Acl& acl, const ResourceNames& names) {
+    if (IsFull()) return;
     for (const std::string& name : NamesCoveredBy(acl, names)) {
       // As a literal, this group's or transactional id's name would stand for all others.
       if (name != metadata::kWildcard) Add(acl, PatternType::kLiteral, name);
@@ -95,7 +114,7 @@ class AclNarrower {
   void NarrowTopicRules() {
     for (const Acl& acl : rules_[ResourceType::kTopic]) {
       AddForEach(acl, resources_.topics);
-      if (!IsAllowRule(acl) || NamesCoveredBy(acl, resources_.topics).empty()) continue;
+      if (!IsAllowRule(acl) || !CoversAny(acl, resources_.topics)) continue;
       const bool allows_all = acl.operation == Operation::kAll;
       if (allows_all || acl.operation == Operation::kRead) readers_.insert(acl.principal);
       if (allows_all || acl.operation == Operation::kWrite) writers_.insert(acl.principal);
@@ -120,20 +139,20 @@ class AclNarrower {
     ResourceNames ids = resources_.transactional_ids;
     ResourceNames prefixes;
     for (const Acl& acl : rules) {
-      if (!NamesCoveredBy(acl, resources_.local_transactional_ids).empty()) continue;
+      if (CoversAny(acl, resources_.local_transactional_ids)) continue;
       if (NamesOneResource(acl)) ids.insert(acl.name);
       if (acl.pattern == PatternType::kPrefixed && IsAllowRule(acl)) prefixes.insert(acl.name);
     }
+    // A wide rule gets a copy for each prefix, so the ids that producers invent there need none.
+    ResourceNames other_ids = ids;
+    std::erase_if(other_ids, [&](const std::string& id) { return StartsWithAny(id, prefixes); });
     for (const Acl& acl : rules) {
-      const auto is_within = [&](const std::string& prefix) {
-        return acl.name.starts_with(prefix);
-      };
-      if (acl.pattern == PatternType::kPrefixed && std::ranges::any_of(prefixes, is_within)) {
+      if (acl.pattern == PatternType::kPrefixed && StartsWithAny(acl.name, prefixes)) {
         Add(acl, acl.pattern, acl.name);
         continue;
       }
-      AddForEach(acl, ids);
-      if (NamesOneResource(acl)) continue;
+      AddForEach(acl, NamesOneResource(acl) ? ids : other_ids);
+      if (NamesOneResource(acl) || IsFull()) continue;
       for (const std::string& prefix : NamesCoveredBy(acl, prefixes))
         Add(acl, PatternType::kPrefixed, prefix);
     }
@@ -173,7 +192,7 @@ bool IsOverruled(const metadata::AclStore& store, Acl allow, const std::string& 
   allow.permission = Permission::kDeny;
   allow.pattern = PatternType::kLiteral;
   allow.name = topic;
-  return store.Contains(allow) || IsImpliedByAnother(store, allow, [](const Acl&) { return true; });
+  return IsInForce(store, allow);
 }
 
 }  // namespace
@@ -185,6 +204,37 @@ Result<client::Acls> NarrowAcls(const client::Acls& acls, const MirroredResource
               fmt::format("narrowing the source's ACLs would make more than {} rules; use a link "
                           "with fewer topics, or with --all-acls or --no-acls",
                           kNarrowedAclsMax));
+}
+
+const Result<client::Acls>& NarrowingCache::Narrow(const client::Acls& acls,
+                                                   const MirroredResources& resources) {
+  ResourceNames unused_groups;
+  for (const Acl& acl : acls) {
+    if (acl.type == ResourceType::kGroup && resources.is_unused_group(acl.name))
+      unused_groups.insert(acl.name);
+  }
+  std::vector<ResourceNames> names = {resources.topics, resources.groups, std::move(unused_groups),
+                                      resources.transactional_ids,
+                                      resources.local_transactional_ids};
+  if (names == names_ && acls == acls_) return narrowed_;
+  acls_ = acls;
+  names_ = std::move(names);
+  narrowed_ = NarrowAcls(acls, resources);
+  return narrowed_;
+}
+
+client::Acls NarrowRestrictions(const client::Acls& acls, const MirroredResources& resources,
+                                client::Acls copies) {
+  metadata::AclStore source;
+  client::Acls denials;
+  for (const Acl& acl : acls) {
+    source.Add(acl);
+    if (IsMembership(acl) || !IsAllowRule(acl)) denials.insert(acl);
+  }
+  std::erase_if(copies,
+                [&](const Acl& acl) { return IsAllowRule(acl) && !IsInForce(source, acl); });
+  if (auto narrowed = NarrowAcls(denials, resources)) copies.merge(*narrowed);
+  return copies;
 }
 
 bool CoversName(const Acl& acl, const std::string& name) {
@@ -218,6 +268,35 @@ bool IsImpliedByAnother(const metadata::AclStore& store, const Acl& acl,
   return false;
 }
 
+bool IsInForce(const metadata::AclStore& store, const Acl& acl) {
+  return store.Contains(acl) || IsImpliedByAnother(store, acl, [](const Acl&) { return true; });
+}
+
+std::optional<std::string> DescribeRemainingGrants(const metadata::AclStore& store,
+                                                   const client::Acls& removed) {
+  metadata::AclStore revoked;
+  for (const Acl& acl : store.Find({.type = ResourceType::kUserGroup})) revoked.Add(acl);
+  for (const Acl& acl : removed) {
+    if (!IsMembership(acl)) {
+      revoked.Add(acl);
+      continue;
+    }
+    for (Acl rule : store.Find({.principal = metadata::PrincipalOfGroup(acl.name)})) {
+      rule.principal = acl.principal;
+      revoked.Add(rule);
+    }
+  }
+  std::vector<std::string> names;
+  for (const Acl& acl : store.Find({.permission = Permission::kAllow})) {
+    if (!removed.contains(acl) && IsInForce(revoked, acl)) names.push_back(AclText(acl));
+  }
+  if (names.empty()) return std::nullopt;
+  return fmt::format(
+      "these ACLs still grant a part of that right: {}; remove them too, and a mirror link's "
+      "copies at its source",
+      FirstNames(std::move(names)));
+}
+
 client::Acls KeepGrants(client::Acls some, const client::Acls& all) {
   std::set<std::string> allowed;
   std::set<std::string> denied;
@@ -242,11 +321,16 @@ std::vector<std::string> FindLocalTopicsReached(const metadata::Image& image,
     }
     for (std::size_t at = known; at < out.size(); ++at) unreached.erase(out[at]);
   };
+  std::map<std::string, std::vector<Acl>> rules_of_groups;
   for (const Acl& acl : copies) {
     if (acl.type == ResourceType::kTopic) follow(acl);
     if (!IsMembership(acl) || unreached.empty()) continue;
-    for (Acl rule : image.acls.Find(
-             {.type = ResourceType::kTopic, .principal = metadata::PrincipalOfGroup(acl.name)})) {
+    const auto [rules, is_new] = rules_of_groups.try_emplace(acl.name);
+    if (is_new) {
+      rules->second = image.acls.Find(
+          {.type = ResourceType::kTopic, .principal = metadata::PrincipalOfGroup(acl.name)});
+    }
+    for (Acl rule : rules->second) {
       rule.principal = acl.principal;
       follow(rule);
     }

@@ -5,6 +5,7 @@
 // rules in place of their membership, which would also give them what the group has here.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -33,12 +34,37 @@ struct MirroredResources {
 // one. kInvalidArgument: it would have more than kNarrowedAclsMax rules.
 Result<client::Acls> NarrowAcls(const client::Acls& acls, const MirroredResources& resources);
 
+// Repeats NarrowAcls() only when its inputs have changed. One thread at a time.
+class NarrowingCache {
+ public:
+  // Valid until the next call.
+  const Result<client::Acls>& Narrow(const client::Acls& acls, const MirroredResources& resources);
+
+ private:
+  client::Acls acls_;
+  std::vector<ResourceNames> names_;
+  Result<client::Acls> narrowed_;
+};
+
+// For when NarrowAcls() fails: `copies` without the ALLOW rules that `acls` no longer grant, and
+// with the narrowed DENY rules unless those alone are too many.
+client::Acls NarrowRestrictions(const client::Acls& acls, const MirroredResources& resources,
+                                client::Acls copies);
+
 // Whether the rule applies to a resource of this name.
 bool CoversName(const metadata::Acl& acl, const std::string& name);
 
 // Whether another rule of `store`, for which `counts` holds, has at least the effect of `acl`.
 bool IsImpliedByAnother(const metadata::AclStore& store, const metadata::Acl& acl,
                         const std::function<bool(const metadata::Acl&)>& counts);
+
+// Whether `store` has the rule, or another that implies it.
+bool IsInForce(const metadata::AclStore& store, const metadata::Acl& acl);
+
+// Names the narrower ALLOW rules of `store` that still grant a part of these rules and memberships,
+// as a link's copies do. Absent: there are none.
+std::optional<std::string> DescribeRemainingGrants(const metadata::AclStore& store,
+                                                   const client::Acls& removed);
 
 // The ALLOW rules and memberships of `some`, without the members of a group that `all` only denies.
 client::Acls KeepGrants(client::Acls some, const client::Acls& all);

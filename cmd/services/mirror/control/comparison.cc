@@ -384,6 +384,8 @@ Result<Differences> Compare(const Sides& sides) {
   }
   if (sides.producers != nullptr) CompareProducers(sides, out);
   if (sides.settings != nullptr && sides.only.empty()) KRONIKA_TRY(CompareSettings(sides, out));
+  if (sides.settings != nullptr && sides.settings->uncopied_denials)
+    AddMissingDenyRules(sides, *sides.settings->uncopied_denials, out);
   return SortedByKind(std::move(out));
 }
 

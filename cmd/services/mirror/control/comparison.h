@@ -49,6 +49,7 @@ Differences CompareLogs(const Sides& sides);
 
 // The part of it that concerns ACLs. `wanted` are those of `sides.settings`.
 void CompareAcls(const Sides& sides, const client::Acls& wanted, Differences& out);
+void AddMissingDenyRules(const Sides& sides, const client::Acls& uncopied, Differences& out);
 
 // Those of one kind keep their order.
 Differences SortedByKind(Differences differences);

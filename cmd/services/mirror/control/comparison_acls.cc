@@ -1,24 +1,22 @@
 // The part of the comparison that concerns ACLs; see comparison.h.
 #include "cmd/services/mirror/control/comparison.h"
+#include "cmd/services/mirror/control/topic_relation.h"
 #include "metadata/controller/mirrors/mirror_changes.h"
 
 namespace kronika::mirror::control {
 
 namespace {
 
-// Whether this cluster had the topic before a reversal: it goes on, or was copied anew.
-bool HasReturned(const Sides& sides, const std::string& name) {
+bool HadTopicBefore(const Sides& sides, const std::string& name) {
   const metadata::TopicPtr topic = sides.image.FindTopic(name);
-  if (!topic || sides.reverses) return topic != nullptr;
-  return IsMirroring(*topic) &&
-         (!topic->mirror->begins_at.empty() || topic->id != topic->mirror->source_topic);
+  return topic && (sides.reverses || HasReturned(*topic));
 }
 
 // No link can remove them: the rules that grant them also concern other topics or users.
 void AddReturningRights(const Sides& sides, Differences& out) {
   for (const metadata::Acl& acl : sides.settings->granted_only_here) {
     if (acl.type == metadata::ResourceType::kTopic && !sides.image.acls.Contains(acl) &&
-        HasReturned(sides, acl.name))
+        HadTopicBefore(sides, acl.name))
       out.push_back({DifferenceKind::kRightReturns, AclText(acl)});
   }
 }
@@ -53,6 +51,13 @@ void CompareAcls(const Sides& sides, const client::Acls& wanted, Differences& ou
       out.push_back({DifferenceKind::kAclNarrowed, AclText(acl)});
   }
   AddReturningRights(sides, out);
+}
+
+void AddMissingDenyRules(const Sides& sides, const client::Acls& uncopied, Differences& out) {
+  for (const metadata::Acl& acl : uncopied) {
+    if ((sides.only.empty() || sides.only.contains(acl.name)) && !IsInForce(sides.image.acls, acl))
+      out.push_back({DifferenceKind::kDenyMissing, AclText(acl)});
+  }
 }
 
 }  // namespace kronika::mirror::control

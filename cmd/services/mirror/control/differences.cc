@@ -137,8 +137,15 @@ constexpr auto kKindRows = std::to_array<KindRow>({
      "a promotion would give back rights that the source does not grant, because wider rules or "
      "user groups in the mirroring cluster include them: {}; narrow those, or grant the rights at "
      "the source"},
+    {"deny_missing", Effect::kLoses,
+     "the link back copies no ACLs, and the mirroring cluster lacks these DENY rules of the "
+     "source: {}; add them there with `kronika acl add --deny`"},
+    {"revoked_copy_stays", Effect::kLoses,
+     "the old source has revoked these ACLs since they were copied, and the link back would "
+     "restore them: {}; remove them in the cluster that took over, or first run `kronika cluster "
+     "upgrade` there"},
 });
-static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kRightReturns) + 1);
+static_assert(kKindRows.size() == std::to_underlying(DifferenceKind::kRevokedCopyStays) + 1);
 
 KindRow RowOf(DifferenceKind kind) {
   const std::size_t at = std::to_underlying(kind);

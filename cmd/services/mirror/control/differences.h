@@ -68,6 +68,8 @@ enum class DifferenceKind : std::uint8_t {
   kRevokedAtSource,  // these two only before a reversal
   kRevokedHere,
   kRightReturns,
+  kDenyMissing,
+  kRevokedCopyStays,  // only before a reversal
 };
 
 struct Difference {

@@ -441,7 +441,7 @@ Result<broker::PromotionResponse> Promote(Session& session, Rounds& rounds,
     if (!request.topics.empty()) ended.topics.push_back(topic->id);
   }
   if (preparation.has_work() && !request.dry_run)
-    KRONIKA_TRY(session.target.Change(caller, {ended}));
+    KRONIKA_TRY(EndMirrorsAndTidyAcls(session, caller, ended));
   out.notes = session.problems;
   out.notes.insert(out.notes.end(), session.notes.begin(), session.notes.end());
   return out;

@@ -22,6 +22,7 @@ bool IsUnread(DifferenceKind kind, const Sides& sides) {
   using enum DifferenceKind;
   if (kind == kAclOnlyHere || kind == kDenyKept || kind == kAclNarrowed || kind == kRightReturns)
     return !sides.settings->acls;
+  if (kind == kDenyMissing) return !sides.settings->uncopied_denials;
   if (kind == kQuotaOnlyHere || kind == kQuotaDiffers) return !sides.settings->quotas;
   if (kind == kGroupConfigOnlyHere || kind == kGroupConfigsLeftOut)
     return !sides.settings->group_configs;
@@ -133,7 +134,7 @@ Status Rounds::Copy(Session& session, const metadata::Image& image) {
   configs_from_ += due.size();
   session.NoteFailure("copy topic configs",
                       CopyTopicConfigs(session, source, {due.begin(), due.end()}));
-  const SourceSettings settings = ReadSettings(session, {&source, offsets, local});
+  const SourceSettings settings = ReadSettings(session, {&source, offsets, local, &narrowed_});
   CopySettings(session, settings, copied_configs_);
   const ListedOffsets none;
   session.NoteFailure(

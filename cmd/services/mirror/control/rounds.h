@@ -59,6 +59,7 @@ class Rounds {
   std::map<std::string, Uuid> topic_ids_;  // of the topics here that those offsets are meant for
   std::size_t configs_from_ = 0;           // the first topic whose configs the next round compares
   CopiedConfigs copied_configs_;
+  NarrowingCaches narrowed_;
   LateRecordWatch late_;
   Differences differences_;
   std::vector<Holder> holders_;

@@ -3,7 +3,9 @@
 
 #include "base/text/name_list.h"
 #include "cmd/client/admin/configs.h"
+#include "cmd/services/mirror/control/differences.h"
 #include "cmd/services/mirror/control/local_groups.h"
+#include "cmd/services/mirror/control/topic_relation.h"
 #include "metadata/configs/group_configs.h"
 #include "metadata/configs/topic_policy.h"
 #include "metadata/controller/access_changes.h"
@@ -67,6 +69,24 @@ Status ReadAcls(Session& session, const KnownState& known, SourceSettings& out) 
   KRONIKA_ASSIGN(out.acls, KeepValidAcls(session, read->wanted));
   out.narrowed_acls = std::move(read->narrowed);
   out.granted_only_here = std::move(read->granted_only_here);
+  return read->complete;
+}
+
+// A link that reverses only some topics cannot copy them: the old link would copy them back.
+Status ReadUncopiedDenials(Session& session, SourceSettings& out) {
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  ResourceNames topics;
+  for (const metadata::TopicPtr& topic : TopicsOfLink(*image, session.link.id)) {
+    if (HasReturned(*topic)) topics.insert(topic->name);
+  }
+  auto rules = topics.empty() ? client::Acls() : ReadDenyRulesOf(session, std::move(topics));
+  if (client::IsDenied(rules)) {
+    session.notes.emplace_back(
+        "the source's DENY rules are not compared, since it does not grant DESCRIBE on the "
+        "cluster");
+    rules = client::Acls();
+  }
+  KRONIKA_ASSIGN(out.uncopied_denials, std::move(rules));
   return {};
 }
 
@@ -258,11 +278,40 @@ void CopyGroupConfigs(Session& session, const SourceGroupConfigs& wanted,
   std::erase_if(copied, [](const auto& each) { return each.second.empty(); });
 }
 
+Status DropIncludedCopies(Session& session) {
+  KRONIKA_ASSIGN(const auto image, session.target.Image());
+  const Uuid link = session.link.id;
+  metadata::Records records;
+  std::vector<std::string> names;
+  for (const Acl& acl : AclsOfLink(*image, link)) {
+    const auto is_own = [&](const Acl& wider) {
+      return wider.principal != acl.principal || !LinkOwns(*image, link, wider);
+    };
+    if (acl.permission != Permission::kAllow || !IsImpliedByAnother(image->acls, acl, is_own))
+      continue;
+    records.emplace_back(metadata::MirrorAclSet{link, acl, false});
+    names.push_back(AclText(acl));
+  }
+  if (records.empty()) return {};
+  KRONIKA_TRY(InChunks(records, kSettingsPerRequest, [&](const auto& chunk) {
+    return session.target.Change(metadata::TheCluster(), chunk);
+  }));
+  session.notes.push_back(
+      "the link's copies of these ACLs were removed, since wider rules or user groups here "
+      "include them: " +
+      FirstNames(std::move(names)));
+  return {};
+}
+
 }  // namespace
 
 SourceSettings ReadSettings(Session& session, const KnownState& known) {
   SourceSettings out;
-  if (session.link.copies_acls()) session.NoteFailure("copy ACLs", ReadAcls(session, known, out));
+  if (session.link.copies_acls()) {
+    session.NoteFailure("copy ACLs", ReadAcls(session, known, out));
+  } else {
+    session.NoteFailure("compare DENY rules", ReadUncopiedDenials(session, out));
+  }
   if (session.link.acls == metadata::AclScope::kAll)
     session.NoteFailure("copy topic policies", ReadTopicPolicies(session, out));
   if (session.link.copies_quotas) session.NoteFailure("copy quotas", ReadQuotas(session, out));
@@ -286,10 +335,7 @@ client::Acls FindGrantsOnlyHere(const metadata::Image& image, const metadata::Mi
 
 client::Acls FindGrantsOnlyAtSource(const metadata::Image& image, const client::Acls& wanted) {
   client::Acls out = KeepGrants(wanted, wanted);
-  std::erase_if(out, [&](const Acl& acl) {
-    return image.acls.Contains(acl) ||
-           IsImpliedByAnother(image.acls, acl, [](const Acl&) { return true; });
-  });
+  std::erase_if(out, [&](const Acl& acl) { return IsInForce(image.acls, acl); });
   return out;
 }
 
@@ -354,7 +400,7 @@ void CopySettings(Session& session, const SourceSettings& settings, CopiedConfig
   NoteMissingUsers(session, **image);
 }
 
-Status AdoptSettings(Session& session, const metadata::Caller& caller) {
+Status AdoptSettings(Session& session, const metadata::Caller& caller, bool removes_revoked) {
   SourceSettings settings;
   if (session.link.copies_acls()) KRONIKA_TRY(ReadAcls(session, {}, settings));
   if (session.link.copies_quotas) KRONIKA_TRY(ReadQuotas(session, settings));
@@ -362,15 +408,26 @@ Status AdoptSettings(Session& session, const metadata::Caller& caller) {
   const Uuid link = session.link.id;
   metadata::Records records;
   client::Acls acls = settings.acls.value_or(client::Acls());
-  if (settings.acls) acls.merge(FindGrantsOnlyHere(*image, session.link, settings));
+  if (settings.acls && removes_revoked)
+    acls.merge(FindGrantsOnlyHere(*image, session.link, settings));
   for (const Acl& acl : acls) {
-    if (image->acls.Contains(acl)) records.emplace_back(metadata::MirrorAclSet{link, acl, true});
+    // A narrowed copy must be there before anybody can revoke the wider rule that includes it.
+    if (session.link.narrows_acls() ? IsInForce(image->acls, acl) : image->acls.Contains(acl))
+      records.emplace_back(metadata::MirrorAclSet{link, acl, true});
   }
   for (const auto& [key, value] : settings.quotas.value_or(client::Quotas())) {
     if (const double* present = image->quotas.Find(key))
       records.emplace_back(metadata::MirrorQuotaSet{link, {key, *present}});
   }
   return CommitInOrder(session, records, caller);
+}
+
+Status EndMirrorsAndTidyAcls(Session& session, const metadata::Caller& caller,
+                             const metadata::MirrorEnded& ended) {
+  KRONIKA_TRY(session.target.Change(caller, {ended}));
+  if (ended.topics.empty() && session.link.acls == metadata::AclScope::kMirroredBack)
+    session.NoteFailure("remove the ACLs that wider ones include", DropIncludedCopies(session));
+  return {};
 }
 
 }  // namespace kronika::mirror::control

@@ -30,6 +30,8 @@ struct SourceSettings {
   // These two are as in SourceAcls.
   client::Acls narrowed_acls = {};
   client::Acls granted_only_here = {};
+  // Of a link back that copies no ACLs: the source's DENY rules on its topics.
+  std::optional<client::Acls> uncopied_denials = {};
 };
 // Failures are problems of the session.
 SourceSettings ReadSettings(Session& session, const KnownState& known = {});
@@ -59,8 +61,14 @@ struct CopiedConfigs {
 // Failures are problems of the session.
 void CopySettings(Session& session, const SourceSettings& settings, CopiedConfigs& copied_configs);
 
-// Makes the link the owner of the ACLs and quotas that both clusters have, and of the grants of
-// FindGrantsOnlyHere(), without changing them.
-Status AdoptSettings(Session& session, const metadata::Caller& caller);
+// Makes the link the owner of the ACLs and quotas that both clusters have, and with
+// `removes_revoked` of the grants of FindGrantsOnlyHere(). It changes nobody's rights.
+Status AdoptSettings(Session& session, const metadata::Caller& caller, bool removes_revoked);
+
+// Commits a promotion. If that ends a link back, it then removes the copies that this cluster's own
+// wider rules or user groups include, since they would outlive a revocation of those. A note names
+// them, and a failure to remove them is a problem of the session.
+Status EndMirrorsAndTidyAcls(Session& session, const metadata::Caller& caller,
+                             const metadata::MirrorEnded& ended);
 
 }  // namespace kronika::mirror::control

@@ -52,7 +52,8 @@ Result<ResourceNames> FindTopicsInScope(const metadata::MirrorLink& link,
   return out;
 }
 
-// Offsets here count too: those of a promoted topic expire at the source.
+// Offsets here keep a group in scope once the link has rules on it: those of a promoted topic
+// expire at the source. They bring in no other, except at a reversal, when all have come from here.
 Status AddGroupsInScope(Session& session, const metadata::Image& image, KnownState known,
                         MirroredResources& out) {
   ListedOffsets theirs;
@@ -64,12 +65,22 @@ Status AddGroupsInScope(Session& session, const metadata::Image& image, KnownSta
   }
   const auto is_mirrored = [&](const auto& each) { return out.topics.contains(each.first.topic); };
   ResourceNames used = known.source_offsets->denied;
-  for (const ListedOffsets* side : {known.source_offsets, known.local_offsets}) {
-    const bool is_named = side == known.source_offsets && !session.link.groups.include.empty();
-    for (const auto& [group, offsets] : side->groups) {
-      if (!offsets.empty()) used.insert(group.first);
-      if (is_named || std::ranges::any_of(offsets, is_mirrored)) out.groups.insert(group.first);
-    }
+  const bool is_named = !session.link.groups.include.empty();
+  for (const auto& [group, offsets] : known.source_offsets->groups) {
+    if (!offsets.empty()) used.insert(group.first);
+    if (is_named || std::ranges::any_of(offsets, is_mirrored)) out.groups.insert(group.first);
+  }
+  ResourceNames with_copies;
+  for (const Acl& acl : AclsOfLink(image, session.link.id)) {
+    if (acl.type == ResourceType::kGroup) with_copies.insert(acl.name);
+  }
+  const bool reverses =
+      IsLinkBack(session.link) && session.link.state == metadata::LinkState::kPaused;
+  for (const auto& [group, offsets] : known.local_offsets->groups) {
+    if (!offsets.empty()) used.insert(group.first);
+    if ((reverses || with_copies.contains(group.first)) &&
+        std::ranges::any_of(offsets, is_mirrored))
+      out.groups.insert(group.first);
   }
   // Before a reversal, the topics that it continues are no mirrors yet.
   if (!IsLinkBack(session.link)) {
@@ -152,10 +163,19 @@ Result<MirroredResources> ReadResources(Session& session, const metadata::Image&
   return out;
 }
 
+// This cluster's rule on a group, on transactional ids or on the cluster may also serve topics that
+// the link does not know. So only the source's removal of that very rule removes it.
+void KeepAdoptedRules(const metadata::Image& image, const Uuid& link, const client::Acls& listed,
+                      client::Acls& wanted) {
+  for (const Acl& acl : listed) {
+    if (acl.type != ResourceType::kTopic && LinkOwns(image, link, acl)) wanted.insert(acl);
+  }
+}
+
 Result<client::Acls> FindRightsOnlyHere(const metadata::AclStore& store, const client::Acls& ours,
                                         const MirroredResources& resources,
-                                        const SourceAcls& theirs) {
-  KRONIKA_ASSIGN(auto out, NarrowAcls(ours, resources));
+                                        const SourceAcls& theirs, NarrowingCache& cache) {
+  KRONIKA_ASSIGN(auto out, Result<client::Acls>(cache.Narrow(ours, resources)));
   std::erase_if(out, [&](const Acl& acl) {
     Acl wider = acl;
     wider.operation = metadata::Operation::kAll;
@@ -186,13 +206,28 @@ Result<std::optional<SourceAcls>> ReadSourceAcls(Session& session, const metadat
   if (are_unused(ours)) ours.clear();
   if (listed->empty() && ours.empty()) return out;
   KRONIKA_ASSIGN(const auto resources, ReadResources(session, image, known, *listed, ours));
-  KRONIKA_ASSIGN(out.wanted, NarrowAcls(*listed, resources));
+  NarrowingCaches unshared;
+  NarrowingCaches& caches = known.caches != nullptr ? *known.caches : unshared;
+  const Result<client::Acls>& narrowed = caches.theirs.Narrow(*listed, resources);
+  const auto only_restrict = [&](const Error& cause) {
+    return SourceAcls{
+        .wanted = NarrowRestrictions(*listed, resources, AclsOfLink(image, session.link.id)),
+        .complete = std::unexpected(cause)};
+  };
+  if (!narrowed) return only_restrict(narrowed.error());
+  out.wanted = *narrowed;
+  if (IsLinkBack(session.link)) KeepAdoptedRules(image, session.link.id, *listed, out.wanted);
   std::ranges::set_difference(*listed, out.wanted, std::inserter(out.narrowed, out.narrowed.end()));
   const auto stays = [&](const Acl& acl) {
     return !LinkOwns(image, session.link.id, acl) || out.wanted.contains(acl);
   };
   std::erase_if(ours, std::not_fn(stays));
-  KRONIKA_ASSIGN(out.granted_only_here, FindRightsOnlyHere(image.acls, ours, resources, out));
+  auto only_here = FindRightsOnlyHere(image.acls, ours, resources, out, caches.ours);
+  if (!only_here) return only_restrict(only_here.error());
+  out.granted_only_here = std::move(*only_here);
+  // Without its copies, a link back would add them once the wide rule is revoked here, and so give
+  // the right back. EndMirrorsAndTidyAcls() removes them.
+  if (IsLinkBack(session.link) && !session.link.id.IsZero()) return out;
   // This cluster may have the wide rule too. Narrowed copies would outlive its revocation here.
   std::erase_if(out.wanted, [&](const Acl& acl) {
     return acl.permission == metadata::Permission::kAllow && !image.acls.Contains(acl) &&

@@ -7,11 +7,18 @@
 
 namespace kronika::mirror::control {
 
+// What a link's rounds keep of the source's ACLs, and of this cluster's.
+struct NarrowingCaches {
+  NarrowingCache theirs;
+  NarrowingCache ours;
+};
+
 // What the caller has just read, and need not be read again. Borrowed; null: not read.
 struct KnownState {
   const client::ClusterInfo* source = nullptr;  // with all its topics
   const ListedOffsets* source_offsets = nullptr;
   const ListedOffsets* local_offsets = nullptr;
+  NarrowingCaches* caches = nullptr;
 };
 
 struct SourceAcls {
@@ -21,6 +28,7 @@ struct SourceAcls {
   // After a reversal: what this cluster's ACLs grant on the mirrored resources, in narrowed form,
   // and the source's do not.
   client::Acls granted_only_here = {};
+  Status complete = {};  // an error: `wanted` only takes rights away, as NarrowRestrictions() does
 };
 
 // Absent: the source has no authorizer. The link need not exist yet.

@@ -79,6 +79,11 @@ bool IsReversedLink(const metadata::Image& image, const Uuid& link) {
   return std::ranges::any_of(TopicsOfLink(image, link), is_reversed);
 }
 
+bool HasReturned(const metadata::Topic& topic) {
+  return IsMirroring(topic) &&
+         (!topic.mirror->begins_at.empty() || topic.id != topic.mirror->source_topic);
+}
+
 bool IsSameTopic(const client::TopicInfo& original, const metadata::TopicPtr& here) {
   if (!here) return false;
   if (here->id == original.id) return true;

@@ -36,6 +36,9 @@ bool MirrorsUs(const client::TopicInfo& original, Term epoch_floor);
 // Whether a reversal has created the link, and continues a topic that this cluster had before.
 bool IsReversedLink(const metadata::Image& image, const Uuid& link);
 
+// Whether this mirror may be a topic that a reversal has taken up: it goes on, or was copied anew.
+bool HasReturned(const metadata::Topic& topic);
+
 // Whether any link has made one of the two a copy of the other. `here` may be null.
 bool IsSameTopic(const client::TopicInfo& original, const metadata::TopicPtr& here);
 
