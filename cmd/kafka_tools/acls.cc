@@ -169,7 +169,10 @@ std::expected<AclsByPattern, WrongUse> ReadAcls(const Arguments& arguments) {
 }
 
 Status Add(client::Cluster& cluster, const Pattern& pattern, Acls acls) {
-  KRONIKA_ASSIGN(const auto existing, client::DescribeAclsIfEnabled(cluster, pattern.Filter()));
+  KRONIKA_ASSIGN(const auto existing, client::DescribeAcls(cluster, pattern.Filter()));
+  // "Already exists" must not confirm a rule that is stored but not in force.
+  if (std::ranges::includes(existing, acls))
+    KRONIKA_TRY(client::TryAccessChange(cluster, {.added = acls}));
   for (const Acl& acl : existing) {
     if (acls.erase(acl) > 0)
       PrintLine(
@@ -219,7 +222,7 @@ Status List(client::Cluster& cluster, const AclsByPattern& wanted,
   for (const auto& [pattern, acls] : wanted) filters.push_back(pattern.Filter());
   Acls all;
   for (const auto& filter : filters) {
-    KRONIKA_ASSIGN(auto found, client::DescribeAclsIfEnabled(cluster, filter));
+    KRONIKA_ASSIGN(auto found, client::DescribeAcls(cluster, filter));
     all.merge(found);
   }
   if (principals.empty()) principals.emplace();

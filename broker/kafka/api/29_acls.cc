@@ -1,8 +1,8 @@
 // DescribeAcls, CreateAcls and DeleteAcls (keys 29 to 31), versions 1-3.
 //
-// While the rights mode is off, and before metadata version 3, the answer is SECURITY_DISABLED, as
-// Kafka's is without an authorizer: no tool then takes an ACL to be in force. Only Kronika's own
-// commands, which know the mode, still get the stored ACLs. They set `with_memberships`.
+// While the rights mode is off, changes get SECURITY_DISABLED, as from Kafka without an authorizer,
+// so that no tool takes a new ACL to be in force. Stored ACLs are still listed. Before metadata
+// version 3 a listing gets that error too: tools that copy a cluster go on then.
 #include <fmt/format.h>
 
 #include <set>
@@ -150,7 +150,7 @@ void AnswerDescribe(const Services& services, const RequestContext& context,
   metadata::AclFilter filter = ReadFilter(*request);
   filter.with_memberships = request->with_memberships;
   DescribeAclsResponse response;
-  TellError(request->with_memberships ? CheckVersion(*image) : CheckAclsEnabled(*image), response);
+  TellError(CheckVersion(*image), response);
   if (const auto wrong = metadata::CheckAccessChange(filter))
     TellError({KafkaError::kInvalidRequest, wrong->text}, response);
   if (response.error_code == KafkaError::kNone)

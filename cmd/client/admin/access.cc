@@ -59,27 +59,6 @@ Status ChangeCredential(Cluster& cluster, const std::string& user, const Credent
   return CheckEach(answer->results, 1, "user " + user);
 }
 
-Result<Acls> RequestAcls(Cluster& cluster, const metadata::AclFilter& filter) {
-  kafka::DescribeAclsRequest request;
-  SetFilter(request, filter);
-  request.with_memberships = filter.with_memberships;  // Kafka and earlier releases ignore it
-  KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
-  KRONIKA_TRY(CheckPart(answer, "ACLs"));
-  Acls out;
-  for (const auto& resource : answer.resources) {
-    for (const auto& each : resource.acls) {
-      out.insert({.type = metadata::ResourceType{resource.resource_type},
-                  .pattern = metadata::PatternType{resource.pattern_type},
-                  .name = resource.resource_name,
-                  .principal = each.principal,
-                  .host = each.host,
-                  .operation = metadata::Operation{each.operation},
-                  .permission = metadata::Permission{each.permission_type}});
-    }
-  }
-  return out;
-}
-
 }  // namespace
 
 Result<std::map<std::string, Credentials>> DescribeUsers(Cluster& cluster,
@@ -187,16 +166,24 @@ bool HasDelegationTokensEnabled(Cluster& cluster) {
 }
 
 Result<Acls> DescribeAcls(Cluster& cluster, const metadata::AclFilter& filter) {
-  metadata::AclFilter as_kronika = filter;
-  as_kronika.with_memberships = true;
-  KRONIKA_ASSIGN(auto out, RequestAcls(cluster, as_kronika));
-  if (filter.type == metadata::ResourceType::kAny && !filter.with_memberships)
-    std::erase_if(out, &metadata::IsMembership);
+  kafka::DescribeAclsRequest request;
+  SetFilter(request, filter);
+  request.with_memberships = filter.with_memberships;  // Kafka and earlier releases ignore it
+  KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
+  KRONIKA_TRY(CheckPart(answer, "ACLs"));
+  Acls out;
+  for (const auto& resource : answer.resources) {
+    for (const auto& each : resource.acls) {
+      out.insert({.type = metadata::ResourceType{resource.resource_type},
+                  .pattern = metadata::PatternType{resource.pattern_type},
+                  .name = resource.resource_name,
+                  .principal = each.principal,
+                  .host = each.host,
+                  .operation = metadata::Operation{each.operation},
+                  .permission = metadata::Permission{each.permission_type}});
+    }
+  }
   return out;
-}
-
-Result<Acls> DescribeAclsIfEnabled(Cluster& cluster, const metadata::AclFilter& filter) {
-  return RequestAcls(cluster, filter);
 }
 
 Result<metadata::AclStore> DescribeAclStore(Cluster& cluster) {

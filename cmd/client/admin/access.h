@@ -43,10 +43,7 @@ Status SetVerifier(Cluster& cluster, const StoredUser& user);
 bool HasDelegationTokensEnabled(Cluster& cluster);
 
 using Acls = std::set<metadata::Acl>;
-// Kronika lists its stored ACLs also while authorization is off.
 Result<Acls> DescribeAcls(Cluster& cluster, const metadata::AclFilter& filter);
-// As Kafka's tools ask, which get SECURITY_DISABLED then.
-Result<Acls> DescribeAclsIfEnabled(Cluster& cluster, const metadata::AclFilter& filter);
 // All ACLs and memberships, for deciding as a broker would.
 Result<metadata::AclStore> DescribeAclStore(Cluster& cluster);
 // The first error; other ACLs may have been made or deleted.

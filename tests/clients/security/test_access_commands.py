@@ -46,13 +46,13 @@ class ThreeBrokers(CommandTest):
         self.call("rights off")
         self.call("topic consume shop.orders", user="alice")
 
-    def test_with_rights_off_acls_are_only_listed_and_only_for_kronikas_commands(self):
+    def test_with_rights_off_acls_are_only_listed(self):
         denial = "--user alice --topic payroll --operation all --deny"
         for line in ("rights report", f"acl add {denial}", "user-group add staff alice", "rights off"):
             self.call(line)
         own = (f"acl add {denial}", f"acl remove {denial}", "acl add --user-group staff --topic t --producer",
                "user-group add staff bob", "user-group remove staff alice")
-        for line in (*own, *(f"{line} --dry-run" for line in own), "kafka-acls --list", "kafka-acls --remove --topic payroll --force",
+        for line in (*own, *(f"{line} --dry-run" for line in own), "kafka-acls --remove --topic payroll --force",
                      "kafka-acls --add --deny-principal User:alice --topic payroll"):
             self.assertRegex(self.call(line, code=1), "SECURITY_DISABLED.*`kronika rights report`", line)
         acl = {"resource_type": 2, "resource_name": "t", "resource_pattern_type": 3, "principal": "User:a", "host": "*",
@@ -62,7 +62,8 @@ class ThreeBrokers(CommandTest):
             answers = (APIS["CreateAcls"].ask(root, creations=[acl])["results"][0],
                        APIS["DeleteAcls"].ask(root, filters=[any_acl])["filter_results"][0],
                        APIS["DescribeAcls"].ask(root, **any_acl))
-        self.assertEqual([SECURITY_DISABLED] * 3, [answer["error_code"] for answer in answers])
+        self.assertEqual([SECURITY_DISABLED, SECURITY_DISABLED, 0], [answer["error_code"] for answer in answers])
+        self.assertIn("User:alice", self.call("kafka-acls --list"))
         self.assertEqual(["deny"], [acl["permission"] for acl in self.json("acl list --user alice --topic payroll")])
         self.assertEqual([{"group": "staff", "user": "alice"}], self.json("user-group list"))
         self.assertIn("the cluster ignores 1 DENY ACL", run(self.words("cluster health"), check=False).stderr)
