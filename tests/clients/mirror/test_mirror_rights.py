@@ -43,6 +43,14 @@ class Rights(MirrorTest):
         cluster.command("user-group", "add", team, f"{self.name}-{member}")
         cluster.command("acl", "add", "--user-group", team, "--topic", topic, "--operation=read", "--force")
 
+    def test_a_default_quota_does_not_reach_local_clients(self):
+        for entity in ("--default-user", "--user=named"):
+            self.source.command("quota", "set", entity, "consumer_byte_rate=900000000")
+            self.addCleanup(self.source.command, "quota", "delete", entity)
+        self.mirrored_topic()
+        self.wait(lambda: "named" in self.cluster.command("quota", "list").stdout, "the named user's quota is copied")
+        self.assertNotIn("<default>", self.cluster.command("quota", "list").stdout)
+
     def test_rules_are_narrowed_to_what_is_mirrored(self):
         east, west = self.source, self.cluster
         orders, readers, local = self.source_topic("orders", records=1), f"{self.name}-billing", f"{self.name}-local"

@@ -27,7 +27,7 @@ MirrorLinkCreated LinkWithAllFields() {
                             9,
                             2,
                             false,
-                            true,
+                            AclScope::kAll,
                             false,
                             LinkState::kPaused,
                             {"e"},

@@ -90,12 +90,24 @@ Status ReadUncopiedDenials(Session& session, SourceSettings& out) {
   return {};
 }
 
+// Each of its parts is absent or the default.
+bool NamesNobody(const metadata::QuotaEntity& entity) {
+  return std::ranges::all_of(metadata::kEntityTypes, [&](const metadata::EntityType& type) {
+    return (entity.*type.member).value_or("").empty();
+  });
+}
+
 Status ReadQuotas(Session& session, SourceSettings& out) {
   const auto listed = client::DescribeQuotas(session.source, {});
   if (!listed) return IsUnsupported(listed) ? Status() : std::unexpected(listed.error());
   client::Quotas& quotas = out.quotas.emplace();
   for (const auto& [key, value] : *listed) {
-    if (const Status valid = metadata::CheckQuota({key, value}); !valid) {
+    Status valid = metadata::CheckQuota({key, value});
+    if (session.link.narrows_acls() && NamesNobody(key.entity)) {
+      valid = Fail(ErrorCode::kInvalidArgument,
+                   "a default would also limit this cluster's own clients");
+    }
+    if (!valid) {
       session.notes.push_back(
           fmt::format("a quota of {} is skipped: {}", Describe(key.entity), valid.error().text));
       out.skipped_quotas.insert(key);
