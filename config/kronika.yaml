@@ -115,8 +115,10 @@ data_dir: /var/lib/kronika
 # existing one keeps its number. (integer; auto, 0, or a power of two from 2 to 64)
 # shards: auto
 
-# Listeners that may accept connections from other machines without encryption or authentication.
-# (list; true, false, or names of listeners, peer, admin, registry)
+# Ports that may accept connections from other machines without encryption or authentication. The
+# word listeners allows all ports but peer; admin and registry then admit without a login only those
+# whom a Kafka listener does. (list; true, false, or names of listeners, peer, admin, registry,
+# listeners)
 # allow_insecure: false
 
 # Security protocol of each listener: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. A listener named
@@ -158,12 +160,13 @@ data_dir: /var/lib/kronika
 # (text; a PEM file)
 # peer_tls_authority:
 
-# Whether admin_listener and schema_registry_listener serve HTTPS, using tls_certificate. (boolean;
-# true, false)
+# Whether admin_listener and schema_registry_listener serve only HTTPS, using tls_certificate.
+# Otherwise they serve HTTP, and also HTTPS if a listener uses TLS. (boolean; true, false)
 # admin_tls: false
 
 # When admin_listener and schema_registry_listener require authentication: while ACLs are enforced
-# (auto), or always (required). (choice; auto, required)
+# and from callers whom the Kafka listeners require it of (auto), or always (required). (choice;
+# auto, required)
 # admin_login: auto
 
 # Enabled SASL mechanisms. PLAIN and OAUTHBEARER are offered over TLS only. Empty: both SCRAM
