@@ -9,6 +9,7 @@ metadata-17-switch.tar.xz has the first, in a cluster that a planned switch has 
 metadata-17-teams.tar.xz has the first as a protected topic, a topic policy, a password that keeps sessions, and two members of a user
 group with an ACL for a range: one in the store, and one only in the journal.
 metadata-18.tar.xz has the first, and max.decompressed.message.bytes for one topic and for all brokers.
+metadata-18-links.tar.xz has the first, and a paused link with a narrowed copy of an ACL.
 """
 
 import json
@@ -227,6 +228,32 @@ class MetadataVersion18(test_released.MetadataVersion4):
             command = [BINARY, "topic", "produce", topic, "--compression", "zstd", "-b", self.bootstrap]
             run(command, stdin="x" * (limit - 100))
             self.assertIn("max.decompressed.message.bytes", run(command, check=False, stdin="x" * limit).stderr)
+
+
+class NarrowedLink(test_released.MetadataVersion4):
+    SAMPLE = SAMPLES / "metadata-18-links.tar.xz"
+
+    @staticmethod
+    def fill(cluster):
+        source, admin = Kronika(1, SMALL_JOURNAL, cluster.dir / "source"), ("--admin", f"127.0.0.1:{cluster.admin_port(0)}")
+        try:
+            source.start()
+            for each in (source, cluster):
+                each.command("rights", "report")
+            source.command("topic", "create", "copied", "-p", "1")
+            source.command("acl", "add", "--user", "wide", "--topic", "*", "--operation", "read")
+            run([BINARY, "mirror", "create", "link", "--topic", "copied", "--source", f"127.0.0.1:{source.port(0)}", *admin])
+            wait_for(lambda: "User:wide" in cluster.command("acl", "list").stdout, 30, "the ACL is copied")
+            run([BINARY, "mirror", "pause", "link", *admin])  # so that it contacts nobody when it is opened
+        finally:
+            source.stop()
+        test_released.MetadataVersion4.fill(cluster)
+
+    def assert_all_there(self):
+        super().assert_all_there()
+        status = run([BINARY, "mirror", "status", "link", "--admin", f"127.0.0.1:{self.port + 552}"], check=False)
+        self.assertIn("ACLs: those of what is mirrored", status.stdout)
+        self.assertRegex(self.kronika("acl", "list", "--user", "wide"), r"\bcopied\b")
 
 
 if __name__ == "__main__":

@@ -83,7 +83,8 @@ class ProtectiveSettings(unittest.TestCase):
         self.write("log.cleaner.enable=false")
         self.assertEqual(2, run([BINARY, "config", "check", self.file], check=False).returncode)
         self.assert_stops("log.cleaner.enable): Kronika cannot honour")
-        for line, cause in (("admin_login=required", "kronika.admin_login"), ("listener.name.typo.ssl.client.auth=required", "no such listener")):
+        for line, cause in (("admin_login=required", "kronika.admin_login"),
+                            ("listener.name.typo.ssl.client.auth=required", "no such listener")):
             self.write(line)
             self.assert_stops(cause)
         self.file = older

@@ -65,7 +65,7 @@ END_NO_RECORDS = {
         StreamsGroupHeartbeat StreamsGroupDescribe DescribeShareGroupOffsets AlterShareGroupOffsets DeleteShareGroupOffsets"""),
     *entries("route", """/v1/brokers/*/add /v1/brokers/*/drain /v1/brokers/*/undrain /v1/brokers/*/decommission /v1/check
         /v1/check/digest /v1/balance/mode/* /v1/balance/release /v1/recovery/survey
-        /v1/recovery/hold/* /v1/mirror/inspect/*
+        /v1/recovery/hold/* /v1/login/* /v1/mirror/inspect/*
         /v1/mirror/inspect/adopt /v1/mirror/inspect/check /v1/mirror/inspect/clients /v1/mirror/inspect/compare
         /v1/mirror/inspect/grants /v1/mirror/inspect/revoke
         /v1/mirror/inspect/doubts /v1/mirror/inspect/ends /v1/mirror/inspect/markers /v1/mirror/inspect/site /v1/mirror/inspect/verify"""),

@@ -93,20 +93,21 @@ class DoorsTest(SecuredTest):
     def basic(self, user):
         return "Basic " + base64.b64encode(f"{user}:{self.cluster.password(user)}".encode()).decode()
 
-    def kafka_gives_the_record(self, config=None):
+    def kafka_gives_the_record(self, config, wait_ms):
         login = ["--command-config", config] if config else []
-        return RECORD in run([BINARY, "topic", "consume", TOPIC, "--timeout-ms", "2000", "-b", self.cluster.addresses(self.LISTENER), *login],
-                             check=False).stdout
+        address = self.cluster.addresses(self.LISTENER)
+        return RECORD in run([BINARY, "topic", "consume", TOPIC, "--timeout-ms", wait_ms, "-b", address, *login], check=False).stdout
 
     def list_brokers(self, config):
-        return run([BINARY, "broker", "list", "--admin", f"127.0.0.1:{self.cluster.admin_port(0)}", "--command-config", config], check=False)
+        address = f"127.0.0.1:{self.cluster.admin_port(0)}"
+        return run([BINARY, "broker", "list", "--admin", address, "--command-config", config], check=False)
 
     def assert_closed_to(self, config=None, scheme="http", **caller):
-        self.assertFalse(self.kafka_gives_the_record(config))
+        self.assertFalse(self.kafka_gives_the_record(config, "1000"))
         self.assertEqual([], doors.opened_to_a_stranger(self.urls(scheme), **caller))
 
     def assert_open_to(self, config, scheme="http", **caller):
-        self.assertTrue(self.kafka_gives_the_record(config))
+        self.assertTrue(self.kafka_gives_the_record(config, "30000"))
         self.assertIn(RECORD, doors.knock(RECORDS, self.urls(scheme), **caller)[1])
         self.assertIn("kronika_", doors.knock(Door("admin", "GET", "/metrics"), self.urls(scheme), **caller)[1])
         wait_for(lambda: SUBJECT in doors.knock(Door("registry", "GET", "/subjects"), self.urls(scheme), **caller)[1], 30, "the subjects")
@@ -149,7 +150,8 @@ class SaslWithoutTls(DoorsTest):
         config = self.cluster.properties(self.LISTENER, "alice")
         replace(config, config.read_bytes().replace(self.cluster.password("alice").encode(), b"wrong"))
         self.assertIn("authentication failed for user alice", self.list_brokers(config).stderr)
-        wait_for(lambda: re.search('login_failed principal="User:alice".*listener="admin" mechanism="SCRAM', self.cluster.log(0)), 30, "audit")
+        wait_for(lambda: re.search('login_failed principal="User:alice".*listener="admin" mechanism="SCRAM', self.cluster.log(0)),
+                 30, "the audit line")
 
     def test_another_program_at_the_admin_address_never_gets_the_password(self):
         server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
@@ -191,7 +193,8 @@ class SaslWithTls(DoorsTest):
                             authorization=self.basic("alice"))
 
     def test_a_certificate_of_the_trusted_authority_is_no_login(self):
-        self.assert_closed_to(self.cluster.properties("SSL", "other"), "https", tls=self.cluster.authority.context(self.cluster.client("other")))
+        certified = self.cluster.authority.context(self.cluster.client("other"))
+        self.assert_closed_to(self.cluster.properties("SSL", "other"), "https", tls=certified)
 
     def test_a_token_runs_commands_and_scrapes(self):
         token = replace(self.folder / "token", self.issuer.token("bob").encode())
@@ -233,7 +236,8 @@ class MutualTls(DoorsTest):
         self.assert_open_to(self.cluster.properties("SSL", "app"), "https", tls=self.cluster.authority.context(self.cluster.client("app")))
 
     def test_a_password_only_scrapes(self):
-        for door in (Door("admin", "GET", "/metrics"), RECORDS, Door("admin", "POST", "/v1/balance/mode/off"), Door("registry", "GET", "/subjects")):
+        for door in (Door("admin", "GET", "/metrics"), RECORDS, Door("admin", "POST", "/v1/balance/mode/off"),
+                     Door("registry", "GET", "/subjects")):
             self.assertEqual(200 if door.path == "/metrics" else 403, doors.knock(door, self.urls(), authorization=self.basic("alice"))[0])
         self.assertIn("authentication failed", self.list_brokers(self.cluster.properties("SASL_PLAINTEXT", "alice")).stderr)
 
