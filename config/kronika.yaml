@@ -165,8 +165,9 @@ data_dir: /var/lib/kronika
 # admin_tls: false
 
 # When admin_listener and schema_registry_listener require authentication: while ACLs are enforced
-# and from callers whom the Kafka listeners require it of (auto), or always (required). (choice;
-# auto, required)
+# and from callers whom the Kafka listeners require it of (auto), or always (required). With
+# passwords, they always do, and accept passwords even if no listener does. (choice; auto, required,
+# passwords)
 # admin_login: auto
 
 # Enabled SASL mechanisms. PLAIN and OAUTHBEARER are offered over TLS only. Empty: both SCRAM

@@ -299,13 +299,15 @@ constexpr OptionDefinition kTable[] = {
      [](Options& o, std::string_view text) {
        return SetChoice(o.admin_tls, text, {{"true", true}, {"false", false}});
      }},
-    {"admin_login", "choice", "auto", "auto, required",
+    {"admin_login", "choice", "auto", "auto, required, passwords",
      "When admin_listener and schema_registry_listener require authentication: while ACLs are "
      "enforced and from callers whom the Kafka listeners require it of (auto), or always "
-     "(required).",
+     "(required). With passwords, they always do, and accept passwords even if no listener does.",
      [](Options& o, std::string_view text) {
        return SetChoice(o.admin_login, text,
-                        {{"auto", AdminLogin::kAuto}, {"required", AdminLogin::kRequired}});
+                        {{"auto", AdminLogin::kAuto},
+                         {"required", AdminLogin::kRequired},
+                         {"passwords", AdminLogin::kPasswords}});
      }},
     {"sasl_mechanisms", "list", "", "SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER, GSSAPI",
      "Enabled SASL mechanisms. PLAIN and OAUTHBEARER are offered over TLS only. Empty: both SCRAM "

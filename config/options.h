@@ -47,7 +47,7 @@ struct ExternalRegistry {
   std::string login_file;
   std::string ca_file;
 };
-enum class AdminLogin : std::uint8_t { kAuto, kRequired };
+enum class AdminLogin : std::uint8_t { kAuto, kRequired, kPasswords };
 
 struct Peer {
   BrokerId broker = kNoBroker;

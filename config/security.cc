@@ -159,7 +159,7 @@ void CheckExposure(const Options& options, Problems& problems) {
                                 .name = name,
                                 .address = address,
                                 .encrypted = options.admin_tls,
-                                .login = options.admin_login == AdminLogin::kRequired,
+                                .login = options.admin_login != AdminLogin::kAuto,
                                 .advice = "set 'admin_tls: true' and 'admin_login: required'"}));
   };
   check_http("admin_listener", "admin", options.admin_listener);
@@ -195,7 +195,7 @@ bool Options::DemandsLogin(std::string_view listener) const {
 }
 
 bool Options::HasSecurity() const {
-  return peer_tls != PeerTls::kOff || admin_tls || admin_login == AdminLogin::kRequired ||
+  return peer_tls != PeerTls::kOff || admin_tls || admin_login != AdminLogin::kAuto ||
          !super_users.empty() || std::ranges::any_of(listeners, [this](const auto& listener) {
            return ProtocolOf(listener.name) != SecurityProtocol::kPlaintext;
          });

@@ -39,7 +39,7 @@ constexpr std::string_view kNeedsCertificate =
     "{} requires https:// and a client certificate beside the login, as the listeners do";
 constexpr std::string_view kOnlyReports =
     "no Kafka listener takes passwords, so {} takes them only for metrics and reports; log in as "
-    "on a listener, or set `admin_login: required` to allow passwords here";
+    "on a listener, or set `admin_login: passwords`";
 constexpr std::string_view kBehind =
     "this broker's users and ACLs may be out of date, so it accepts only client certificates of "
     "`super_users`; its log shows what the broker is waiting for";
@@ -96,9 +96,12 @@ std::optional<Credentials> ParseBasic(std::string_view authorization) {
 
 HttpAnswer Guard::Answer(const HttpRequest& request) {
   const auto authorization = request.Header("Authorization");
-  if (environment_.sasl != nullptr && RouteOf(request) == &route::kSaslLogin)
+  if (environment_.sasl != nullptr && RouteOf(request) == &route::kSaslLogin) {
+    if (options_.logins_need_certificate && request.certificate_subject.empty())
+      return RefusalAt(options_.port, 403, kNeedsCertificate);
     return environment_.sasl->TakeMessage(request,
                                           AfterScheme(authorization.value_or(""), kSession));
+  }
   if (!options_.has_security && Mode() == RightsMode::kOff &&
       !DemandsLogin(request, NeedFor(request)))
     return Pass(request, metadata::kAnonymous);

@@ -73,7 +73,7 @@ bool ArePasswordsOnlyForReports(const config::Options& options) {
   const auto has_sasl = [&](const auto& each) { return UsesSasl(options.ProtocolOf(each.name)); };
   const bool takes_passwords = std::ranges::any_of(options.listeners, has_sasl) &&
                                std::ranges::any_of(options.sasl_mechanisms, IsPasswordMechanism);
-  return options.admin_login == config::AdminLogin::kAuto && !takes_passwords &&
+  return options.admin_login != config::AdminLogin::kPasswords && !takes_passwords &&
          std::ranges::any_of(options.listeners, demands_login);
 }
 
@@ -93,7 +93,7 @@ std::string KerberosHostOf(const config::Options& options) {
 
 broker::admin::GuardOptions GuardOptionsOf(const config::Options& options, HttpPortKind port) {
   return {.has_security = options.HasSecurity(),
-          .login_required = options.admin_login == config::AdminLogin::kRequired,
+          .login_required = options.admin_login != config::AdminLogin::kAuto,
           .anonymous = AnonymousAccessOf(options, port),
           .certificate_logins = CertificateLoginsOf(options),
           .passwords_without_tls = options.sasl_plain_without_tls,

@@ -98,9 +98,9 @@ Result<mirror::inspect::RevokeResponse> RevokeCopies(const MirrorAdmin& current,
 Status FindRevokedCopies(const Invocation& call, const OldSource& old, Reversal& out) {
   if (!out.deletes_link || !out.plan.link.copies_acls()) return {};
   const auto grants = old.admin.Inspect(mirror::inspect::GrantsRequest{out.plan.link});
-  auto found = grants.and_then([&](const auto& lacking) {
-    return RevokeCopies(call.admin, out.facts.current.links.front().link.id, lacking, true);
-  });
+  const Uuid& link = out.facts.current.links.front().link.id;
+  auto found =
+      grants ? RevokeCopies(call.admin, link, *grants, true) : std::unexpected(grants.error());
   if (!found && found.error().code == ErrorCode::kUnsupported) {
     out.remainder.notes.emplace_back(
         "one cluster's release cannot find the ACLs that the old source has revoked since the "

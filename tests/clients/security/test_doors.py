@@ -222,6 +222,8 @@ class SaslAndCertificate(DoorsTest):
         certified = authority.context(self.cluster.client("app"))
         self.assert_closed_to(config, "https", tls=authority.context(), authorization=self.basic("alice"))
         self.assertEqual([], doors.opened_to_a_stranger(self.urls("https"), tls=certified))
+        guess = Door("admin", "POST", "/v1/login/SCRAM-SHA-256", "n,,n=alice,r=nonce")
+        self.assertEqual([403, 200], [doors.knock(guess, self.urls("https"), tls=each)[0] for each in (authority.context(), certified)])
         replace(config, config.read_bytes() + f"ssl.keystore.type=PEM\nssl.keystore.location={self.cluster.client('app').both}\n".encode())
         self.assert_open_to(config, "https", tls=certified, authorization=self.basic("alice"))
 
@@ -240,6 +242,19 @@ class MutualTls(DoorsTest):
                      Door("registry", "GET", "/subjects")):
             self.assertEqual(200 if door.path == "/metrics" else 403, doors.knock(door, self.urls(), authorization=self.basic("alice"))[0])
         self.assertIn("authentication failed", self.list_brokers(self.cluster.properties("SASL_PLAINTEXT", "alice")).stderr)
+
+
+class MutualTlsAndRequiredLogin(MutualTls):
+    KEYS: ClassVar = MutualTls.KEYS | {"admin_login": "required"}
+
+
+class MutualTlsAndPasswords(DoorsTest):
+    LISTENER = "SSL"
+    KEYS: ClassVar = MutualTls.KEYS | {"admin_login": "passwords"}
+
+    def test_the_operator_has_opened_the_console_to_passwords(self):
+        self.assert_closed_to(self.cluster.properties("SSL", None))
+        self.assertIn(RECORD, doors.knock(RECORDS, self.urls(), authorization=self.basic("alice"))[1])
 
 
 class Acls(DoorsTest):

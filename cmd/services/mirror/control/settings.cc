@@ -354,10 +354,8 @@ client::Acls FindGrantsOnlyAtSource(const metadata::Image& image, const client::
 Status CopyDenyRulesAhead(Session& session, ResourceNames topics) {
   if (!session.link.narrows_acls() || topics.empty()) return {};
   KRONIKA_ASSIGN(const auto image, session.target.Image());
-  const auto rules =
-      ReadDenyRulesOf(session, std::move(topics)).and_then([&](const client::Acls& read) {
-        return KeepValidAcls(session, read);
-      });
+  auto rules = ReadDenyRulesOf(session, std::move(topics));
+  if (rules) rules = KeepValidAcls(session, *rules);
   // A link that --force has created may never get any. The copy of the others reports the cause.
   if (!rules && AclsOfLink(*image, session.link.id).empty()) return {};
   if (!rules)
