@@ -1,6 +1,6 @@
 """Walks every route of the admin port, the console and the schema registry as one caller. The routes come from the product's tables.
 
-    doors.py ADMIN_URL REGISTRY_URL      prints what an anonymous caller gets, as JSON; for another network namespace
+    doors.py ADMIN_URL [REGISTRY_URL]    prints what an anonymous caller gets, as JSON; for another network namespace
 """
 
 import http.client
@@ -60,7 +60,7 @@ def knock(door, urls, tls=None, authorization=None):
 def opened_to_a_stranger(urls, **caller):
     """The doors that do not refuse a caller who has no login, and the probes that say more than their verdict."""
     found = []
-    for door in doors():
+    for door in (each for each in doors() if each.port in urls):
         status, text = knock(door, urls, **caller)
         if (status, text) != (200, "ok\n") if door.path in PROBES else status not in (401, 403):
             found.append(f"{door.port}: {door.method} {door.path}: {status} {text[:60]!r}")
@@ -82,4 +82,4 @@ def revealed(urls, **caller):
 
 
 if __name__ == "__main__":
-    print(json.dumps(opened_to_a_stranger({"admin": sys.argv[1], "registry": sys.argv[2]})))
+    print(json.dumps(opened_to_a_stranger(dict(zip(("admin", "registry"), sys.argv[1:], strict=False)))))

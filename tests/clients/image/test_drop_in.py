@@ -19,7 +19,7 @@ from compose import HOST, Compose
 from entrypoint import READY, SERVING, Service, wait_for_log
 from kafka_setups import MODULES, PASSWORD, PLAIN_MODULE, apache, bitnami, confluent, variables
 from ports import free_port
-from process import run, wait_for
+from process import ROOT, run, wait_for
 
 MISSING = (not LONG_FORM and "only in the long form") or Kronika.missing() or containers.missing()
 KEY_STORE = {"ssl_keystore_filename": "kafka.keystore.jks", "ssl_keystore_credentials": "password", "ssl_key_credentials": "password"}
@@ -126,7 +126,7 @@ def login(protocol, mechanism, user="alice", password=PASSWORD):
     return [f"security.protocol={protocol}", f"sasl.mechanism={mechanism}", f"sasl.username={user}", f"sasl.password={password}"]
 
 
-@clients.needs("kcat", "haproxy", "openssl")
+@clients.needs("kcat", "curl", "haproxy", "openssl")
 @unittest.skipIf(MISSING, MISSING)
 class DropIn(unittest.TestCase):
     @classmethod
@@ -173,6 +173,13 @@ class DropIn(unittest.TestCase):
         with self.assertRaisesRegex(AssertionError, why):
             self.kcat(HOST, settings, "-C", "-t", "first", "-e", "-m", "2")
 
+    def assert_admin_port_closed(self):
+        """Other containers do not reach it, and a process in the broker's own network needs a login."""
+        name, = self.brokers
+        self.assertEqual(1, self.stage.create("application", command=["nc", "-z", name, "9644"]).run(check=False).returncode)
+        self.stage.call(name, "curl", "-fs", "--noproxy", "*", "--retry", "30", "--retry-delay", "1", "127.0.0.1:9644/readyz/replicas")
+        self.assertEqual([], json.loads(self.stage.call(name, sys.executable, ROOT / "tests/support/doors.py", "http://127.0.0.1:9644")))
+
     def assert_stops(self, way_out):
         for name in self.brokers:
             container = self.stage.create(name)
@@ -215,7 +222,7 @@ class DropIn(unittest.TestCase):
         self.assert_works(apache(protocol="SSL", ssl_client_auth="required", ssl_truststore_filename="kafka.truststore.jks",
                                  ssl_truststore_credentials="password", **KEY_STORE), ["security.protocol=SSL", *own])
         self.assert_denied(["security.protocol=SSL"], "SSL|transport")
-        self.assertEqual(1, self.stage.create("application", command=["nc", "-z", "kafka-1", "9644"]).run(check=False).returncode)
+        self.assert_admin_port_closed()
 
     def dedicated(self, ids, **settings):
         """The brokers have the ids that follow the controller's, on hosts that are numbered from 1."""
@@ -314,6 +321,7 @@ class DropIn(unittest.TestCase):
                                     authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer", **KEY_STORE),
                           login("SASL_SSL", "PLAIN"))
         self.assert_denied(login("SASL_SSL", "PLAIN", "bob"), "uthorization failed")
+        self.assert_admin_port_closed()
 
     def test_bitnami_one_broker(self):
         self.assert_works(bitnami())
@@ -326,6 +334,7 @@ class DropIn(unittest.TestCase):
                           login("SASL_PLAINTEXT", "PLAIN"))
         self.kcat(HOST, login("SASL_PLAINTEXT", "SCRAM-SHA-512"), "-L")
         self.assert_denied(login("SASL_PLAINTEXT", "PLAIN", "bob"), "uthentication")
+        self.assert_admin_port_closed()
         self.stage.containers["kafka-0"].stop()
         self.up()
         self.stage.containers["kafka-0"].stop()
