@@ -8,7 +8,7 @@ import subprocess
 
 from tree import CODE
 
-PROGRAM = "clang-format-19"
+PROGRAM = "clang-format-22"
 COLUMNS_MAX = 100
 
 

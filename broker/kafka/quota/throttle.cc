@@ -31,7 +31,7 @@ void Throttle::FindBudgets() {
   found_at_ = quotas_.image()->applied;
   // The names become labels of a metric.
   const metadata::QuotaEntity client{.user = ToUtf8(user_), .client_id = ToUtf8(client_id_)};
-  for (std::uint8_t type = 0; Applied & quota : applied_) {
+  for (std::uint8_t type = 0; Applied& quota : applied_) {
     auto found = quotas_.Find(client, QuotaType{type++});
     if (found != quota.budget) quota = {.budget = std::move(found)};
   }

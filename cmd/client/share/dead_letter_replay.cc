@@ -139,7 +139,7 @@ bool DeadLetterReplay::WasReplayed(std::int32_t partition, const DeadLetter& let
 Status DeadLetterReplay::ReplayFront(std::span<DeadLetter>& letters) {
   const TopicPartition source = letters.front().source;
   std::vector<RecordContent> records;
-  for (std::size_t bytes = 0; DeadLetter & letter : letters) {
+  for (std::size_t bytes = 0; DeadLetter& letter : letters) {
     if (letter.source != source || bytes >= kReplayHeldBytesMax) break;
     KRONIKA_ASSIGN(auto content, FindContent(letter));
     if (!content) break;

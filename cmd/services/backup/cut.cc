@@ -142,7 +142,7 @@ class CutReader {
     if (scope_.groups) KRONIKA_TRY(ReadGroupPositions(cluster_, survey_.contents, watcher_));
     KRONIKA_ASSIGN(auto ends, ReadOffsets(client::kEndOfLog));
     for (StoredTopic& topic : survey_.contents.topics) {
-      for (std::int32_t number = 0; StoredLog & log : topic.partitions) {
+      for (std::int32_t number = 0; StoredLog& log : topic.partitions) {
         const client::TopicPartition where{topic.name, number++};
         log.start = starts_[where];
         log.end = std::max(log.start, ends[where]);

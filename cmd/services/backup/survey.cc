@@ -200,7 +200,7 @@ Status ReadEnds(Cluster& cluster, StoredTopic& topic) {
   KRONIKA_ASSIGN(auto starts,
                  client::ListOffsets(cluster, topic.name, client::kStartOfLog, deadline));
   KRONIKA_ASSIGN(auto ends, client::ListOffsets(cluster, topic.name, client::kEndOfLog, deadline));
-  for (std::int32_t number = 0; StoredLog & log : topic.partitions) {
+  for (std::int32_t number = 0; StoredLog& log : topic.partitions) {
     if (!starts.contains(number) || !ends.contains(number))
       return Fail(ErrorCode::kNotFound, "the topic was deleted during the operation",
                   "topic " + topic.name);

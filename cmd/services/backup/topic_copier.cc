@@ -115,7 +115,7 @@ class TopicCopier {
     DoubtfulTransactions doubtful;
     for (StoredTopic& topic : survey_.contents.topics) {
       auto copies = copies_.extract(topic.name);
-      for (std::size_t at = 0; Unfinished & each : copies.mapped()) {
+      for (std::size_t at = 0; Unfinished& each : copies.mapped()) {
         KRONIKA_TRY(watcher_.Passed(0, 0));
         doubtful.Add(topic.name + "-" + std::to_string(at), each.copy.doubts());
         KRONIKA_ASSIGN(topic.partitions[at], each.copy.Finish());

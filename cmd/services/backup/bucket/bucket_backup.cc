@@ -146,7 +146,7 @@ Result<std::optional<Contents>> FindBackup(const Bucket& bucket) {
   KRONIKA_ASSIGN(const auto manifest, bucket.GetWhole(page.objects.front(), kManifestBytesMax));
   KRONIKA_ASSIGN(auto out, DecodeManifest(manifest.text(), bucket.location()));
   for (StoredTopic& topic : out.topics) {
-    for (std::int32_t number = 0; StoredLog & log : topic.partitions) {
+    for (std::int32_t number = 0; StoredLog& log : topic.partitions) {
       log.remote = std::make_shared<RemoteLog>(
           SegmentsIn(bucket, wal::PartitionDirectory(topic.name, number++), log));
     }

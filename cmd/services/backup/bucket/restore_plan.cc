@@ -368,7 +368,7 @@ class Planner {
     for (std::size_t topic = 0; topic < searches_.size(); ++topic) {
       const TopicSearch& search = searches_[topic];
       const StoredTopic* then = reached.Find(search.topic.name, search.surveyed.id);
-      for (std::size_t at = 0; StoredLog & log : plan_.contents.topics[topic].partitions) {
+      for (std::size_t at = 0; StoredLog& log : plan_.contents.topics[topic].partitions) {
         const bool existed = then != nullptr && at < then->partitions.size();
         const std::int64_t from = std::max(log.start, existed ? then->partitions[at].end : 0);
         if (from < log.end) out.push_back({search.queries[at], search.logs[at].last, from, log});
