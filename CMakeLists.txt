@@ -140,7 +140,7 @@ function(kronika_protobuf name file)
   add_library(${name} STATIC ${out}/${stem}.pb.cc)
   add_dependencies(${name} ${name}_generated)
   target_include_directories(${name} SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/generated)
-  # The code needs only the lite library. But cmd/schema needs the full one, which defines the same symbols again.
+  # The code needs only the lite library. But schema needs the full one, which defines the same symbols again.
   target_link_libraries(${name} PUBLIC protobuf::libprotobuf)
 endfunction()
 
@@ -157,7 +157,7 @@ if(KRONIKA_TEST_BUILD)
 endif()
 
 # A folder may only depend on those before it.
-foreach(folder base proto wal raft metadata config broker cmd deploy bench tests)
+foreach(folder base proto wal raft metadata config broker schema client services cmd deploy bench tests)
   add_subdirectory(${folder})
 endforeach()
 kronika_write_units()

@@ -1,9 +1,6 @@
-pkg_check_modules(ABSL_STRINGS REQUIRED IMPORTED_TARGET absl_strings)
-kronika_library(kronika_client DEPS kronika_kafka_proto kronika_metadata kronika_schema)
-# The daemon, its services, and what all commands share.
-kronika_library(kronika_cmd
-  DEPS kronika_client kronika_broker kronika_config kronika_rocks_kv kronika_spdlog_log kronika_page kronika_version
-    PkgConfig::ABSL_STRINGS kronika_abseil_flags)
+# The daemon, and what all commands share.
+kronika_library(kronika_cmd DEPS kronika_services kronika_rocks_kv kronika_spdlog_log)
+target_link_libraries(kronika_services PUBLIC kronika_cmd)  # for the five headers of cli/ that they still include
 # The other commands, and Kafka's tools.
 kronika_library(kronika_commands DEPS kronika_cmd)
 

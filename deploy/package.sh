@@ -139,7 +139,7 @@ elif [[ -z $build ]]; then
   build_optimized
 fi
 [[ -x $build/kronika ]] || die "$build has no program kronika; leave --from out to build it"
-[[ -e $build/cmd/services/console/node_modules/preact ]] ||
+[[ -e $build/services/console/node_modules/preact ]] ||
   say "this build lacks the console's page; docs/reference/console.md says how to get it"
 describe_target
 version="$(version_of_source)"

@@ -9,8 +9,8 @@
 #include "base/check.h"
 #include "base/rng.h"
 #include "bench/support/report.h"
-#include "cmd/schema/avro/avro_schema.h"
-#include "cmd/schema/json_writer.h"
+#include "schema/avro/avro_schema.h"
+#include "schema/json_writer.h"
 #include "tests/support/cpp/debezium_envelope.h"
 
 namespace kronika::bench {

@@ -8,7 +8,7 @@
 
 #include "base/descriptor.h"
 #include "base/result.h"
-#include "cmd/client/net/clock.h"
+#include "client/net/clock.h"
 
 namespace kronika::bench {
 

@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "bench/groups/readable_set.h"
-#include "cmd/client/assignors.h"
-#include "cmd/client/coordinator.h"
+#include "client/assignors.h"
+#include "client/coordinator.h"
 #include "proto/kafka/heartbeat.h"
 #include "proto/kafka/join_group.h"
 #include "proto/kafka/offset_commit.h"

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/client/histogram.h"
-#include "cmd/client/net/cluster.h"
+#include "client/histogram.h"
+#include "client/net/cluster.h"
 
 namespace kronika::bench {
 

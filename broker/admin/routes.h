@@ -234,7 +234,7 @@ inline constexpr Route<api::ClaimRequest, api::Accepted> kClaimOwn{
      .errors = kClaimErrors,
      .invalid_query = api::ClaimRequest::kInvalidQuery}};
 
-// Mirrors. cmd/services/mirror responds to the last two.
+// Mirrors. services/mirror responds to the last two.
 inline constexpr Route<api::MirrorsRequest, api::Mirrors> kMirrors{
     "GET",
     "/v1/mirrors",
@@ -297,7 +297,7 @@ inline constexpr Route<api::NoParameters, api::Accepted> kBeginGeneration{
 // The guard responds to this one; see sasl_logins.h.
 inline constexpr RouteSpec kSaslLogin{"POST", "/v1/login/*", Need::kNothing};
 
-// cmd/services/console responds to these. Its other views are judged by the requests that they
+// services/console responds to these. Its other views are judged by the requests that they
 // make for their visitor.
 inline constexpr RouteSpec kRoot{"GET", "/", Need::kLogin};
 inline constexpr RouteSpec kConsole{"GET", "/console", Need::kLogin};

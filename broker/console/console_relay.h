@@ -1,4 +1,4 @@
-// ConsoleRelay carries the Kafka requests of the console and the other services (cmd/services/host)
+// ConsoleRelay carries the Kafka requests of the console and the other services (services/host)
 // to a broker's dispatcher, on behalf of a caller. It needs no listener and no password
 // (decision 0028).
 //

@@ -11,9 +11,9 @@
 #include "base/contains.h"
 #include "base/text/parse_number.h"
 #include "base/text/split.h"
+#include "client/net/cluster.h"
 #include "cmd/cli/command.h"
 #include "cmd/cli/terminal/output.h"
-#include "cmd/client/net/cluster.h"
 #include "wal/record_batch.h"
 
 namespace kronika::cmd {

@@ -11,11 +11,11 @@
 
 #include "base/crypto/kerberos.h"
 #include "base/disk/read_file.h"
-#include "cmd/client/net/key_store.h"
-#include "cmd/client/net/sasl.h"
-#include "cmd/client/net/tls_client.h"
-#include "cmd/client/net/token_endpoint.h"
-#include "cmd/client/registry/registry_transport.h"
+#include "client/net/key_store.h"
+#include "client/net/sasl.h"
+#include "client/net/tls_client.h"
+#include "client/net/token_endpoint.h"
+#include "client/registry/registry_transport.h"
 #include "config/jaas.h"
 #include "config/parts.h"
 

@@ -5,11 +5,11 @@
 
 #include <string>
 
-#include "cmd/client/net/security.h"
+#include "client/net/security.h"
 #include "config/properties.h"
 
 namespace kronika::client {
-struct RegistryEndpoint;  // cmd/client/registry/registry_transport.h
+struct RegistryEndpoint;  // client/registry/registry_transport.h
 }
 
 namespace kronika::cmd {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "broker/api/health.h"
-#include "cmd/client/admin/data_dirs.h"
-#include "cmd/client/net/cluster.h"
+#include "client/admin/data_dirs.h"
+#include "client/net/cluster.h"
 
 namespace kronika::cmd {
 

@@ -5,8 +5,8 @@
 
 #include <string>
 
+#include "client/net/cluster.h"
 #include "cmd/cli/health.h"
-#include "cmd/client/net/cluster.h"
 
 namespace kronika::cmd {
 

@@ -6,8 +6,8 @@
 #include <ctime>
 #include <initializer_list>
 
+#include "client/net/clock.h"
 #include "cmd/cli/command.h"
-#include "cmd/client/net/clock.h"
 
 namespace kronika::cmd {
 namespace {

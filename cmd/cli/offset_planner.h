@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/consumer_groups.h"
+#include "client/admin/admin.h"
+#include "client/consumer_groups.h"
 
 namespace kronika::cmd {
 

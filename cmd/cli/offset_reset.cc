@@ -5,8 +5,8 @@
 #include <set>
 
 #include "base/plural.h"
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/share_groups.h"
+#include "client/admin/admin.h"
+#include "client/share_groups.h"
 
 namespace kronika::cmd {
 namespace {

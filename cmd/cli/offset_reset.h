@@ -8,9 +8,9 @@
 #include <optional>
 #include <vector>
 
+#include "client/consumer_groups.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/offset_planner.h"
-#include "cmd/client/consumer_groups.h"
 
 namespace kronika::cmd {
 

@@ -10,10 +10,10 @@
 #include <filesystem>
 
 #include "base/disk/read_file.h"
+#include "client/registry/registry_transport.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/small_files.h"
 #include "cmd/cli/terminal/yaml_text.h"
-#include "cmd/client/registry/registry_transport.h"
 #include "config/yaml.h"
 
 namespace kronika::cmd {

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "client/registry/registry_client.h"
 #include "cmd/cli/command.h"
-#include "cmd/client/registry/registry_client.h"
 
 namespace kronika::cmd {
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <map>
 
-#include "cmd/client/admin/admin.h"
+#include "client/admin/admin.h"
 #include "metadata/configs/topic_configs.h"
 
 namespace kronika::cmd {

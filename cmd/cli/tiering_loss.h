@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/client/admin/configs.h"
+#include "client/admin/configs.h"
 
 namespace kronika::cmd {
 

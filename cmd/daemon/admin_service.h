@@ -13,8 +13,8 @@
 #include "broker/admin/guard.h"
 #include "broker/admin/router.h"
 #include "broker/admin/sasl_logins.h"
-#include "cmd/services/host/service_host.h"
 #include "config/options.h"
+#include "services/host/service_host.h"
 
 namespace kronika {
 class CryptoPool;

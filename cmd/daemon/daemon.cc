@@ -24,11 +24,11 @@
 #include "cmd/daemon/process/cores.h"
 #include "cmd/daemon/process/teardown_watch.h"
 #include "cmd/daemon/shard_threads.h"
-#include "cmd/services/console/console.h"
-#include "cmd/services/health/health_service.h"
-#include "cmd/services/mirror/mirror_services.h"
-#include "cmd/services/registry/registry.h"
-#include "cmd/services/surveyor/surveyor.h"
+#include "services/console/console.h"
+#include "services/health/health_service.h"
+#include "services/mirror/mirror_services.h"
+#include "services/registry/registry.h"
+#include "services/surveyor/surveyor.h"
 
 namespace kronika::cmd {
 namespace {

@@ -28,9 +28,9 @@
 #include "cmd/daemon/login_setup.h"
 #include "cmd/daemon/process/descriptors.h"
 #include "cmd/daemon/process/signals.h"
-#include "cmd/services/host/service_host.h"
 #include "config/memory_budget.h"
 #include "raft/peers/peer_transport.h"
+#include "services/host/service_host.h"
 
 namespace kronika {
 class S3Store;

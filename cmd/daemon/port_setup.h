@@ -8,8 +8,8 @@
 #include "base/runtime/asio_loop.h"
 #include "broker/node/server.h"
 #include "cmd/daemon/process/descriptors.h"
-#include "cmd/services/registry/http_port.h"
 #include "config/options.h"
+#include "services/registry/http_port.h"
 
 namespace kronika::broker {
 class Broker;

@@ -6,13 +6,13 @@
 #include <iostream>
 #include <iterator>
 
+#include "client/admin/access.h"
+#include "client/admin/lockout.h"
 #include "cmd/cli/acl_words.h"
 #include "cmd/cli/lockout_question.h"
 #include "cmd/cli/terminal/input_lines.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/client/admin/access.h"
-#include "cmd/client/admin/lockout.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/tool.h"
 

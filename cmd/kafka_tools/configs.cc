@@ -1,16 +1,16 @@
 // kafka-configs.sh: describes and alters the configs of topics, groups, brokers and clients.
-#include "cmd/client/admin/configs.h"
+#include "client/admin/configs.h"
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <array>
 #include <cctype>
 #include <ranges>
+#include "client/consumer_groups.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/tiering_loss.h"
-#include "cmd/client/consumer_groups.h"
 #include "cmd/kafka_tools/configs_quotas.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/java_text.h"

@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "client/admin/quotas.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/client/admin/quotas.h"
 #include "cmd/kafka_tools/configs_users.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/tool.h"

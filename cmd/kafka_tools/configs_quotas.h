@@ -3,7 +3,7 @@
 // Main thread.
 #pragma once
 
-#include "cmd/client/admin/configs.h"
+#include "client/admin/configs.h"
 
 namespace kronika::cmd {
 

@@ -6,9 +6,9 @@
 
 #include <algorithm>
 
+#include "client/admin/access.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/client/admin/access.h"
 #include "cmd/kafka_tools/tool.h"
 
 namespace kronika::cmd {

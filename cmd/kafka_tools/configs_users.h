@@ -3,7 +3,7 @@
 // Main thread. No error repeats a config's name or value: either may hold a password.
 #pragma once
 
-#include "cmd/client/admin/configs.h"
+#include "client/admin/configs.h"
 
 namespace kronika::cmd {
 

@@ -3,8 +3,8 @@
 
 #include <map>
 
+#include "client/admin/trim.h"
 #include "cmd/cli/terminal/output.h"
-#include "cmd/client/admin/trim.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/partition_list.h"
 #include "cmd/kafka_tools/tool.h"

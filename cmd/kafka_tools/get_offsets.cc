@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <map>
 
+#include "client/admin/admin.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/output.h"
-#include "cmd/client/admin/admin.h"
 #include "cmd/kafka_tools/matching_topics.h"
 #include "cmd/kafka_tools/tool.h"
 

@@ -8,8 +8,8 @@
 #include <cstdio>
 #include <utility>
 
+#include "client/net/cluster.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/client/net/cluster.h"
 
 namespace kronika::cmd {
 namespace {

@@ -4,7 +4,7 @@
 #pragma once
 
 #include <vector>
-#include "cmd/client/net/cluster.h"
+#include "client/net/cluster.h"
 #include "proto/kafka/describe_log_dirs.h"
 
 namespace kronika::cmd {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/client/net/cluster.h"
+#include "client/net/cluster.h"
 
 namespace kronika::cmd {
 

@@ -8,9 +8,9 @@
 #include <map>
 #include <string>
 #include <vector>
+#include "client/admin/data_dirs.h"
+#include "client/admin/moves.h"
 #include "cmd/cli/command.h"
-#include "cmd/client/admin/data_dirs.h"
-#include "cmd/client/admin/moves.h"
 #include "cmd/kafka_tools/partition_list.h"
 
 namespace kronika::cmd {

@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <set>
+#include "client/admin/configs.h"
 #include "cmd/cli/terminal/output.h"
-#include "cmd/client/admin/configs.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/reassign.h"
 

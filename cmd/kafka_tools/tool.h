@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include "client/net/cluster.h"
 #include "cmd/cli/command.h"
-#include "cmd/client/net/cluster.h"
 #include "config/properties.h"
 
 namespace kronika::cmd {

@@ -6,10 +6,10 @@
 
 #include <algorithm>
 
+#include "client/admin/admin.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/offsets_deletion.h"
 #include "cmd/cli/terminal/output.h"
-#include "cmd/client/admin/admin.h"
 #include "cmd/kafka_tools/matching_topics.h"
 #include "cmd/kafka_tools/tool.h"
 #include "proto/kafka/create_partitions.h"

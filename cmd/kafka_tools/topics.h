@@ -6,8 +6,8 @@
 #include <expected>
 #include <string>
 
+#include "client/net/cluster.h"
 #include "cmd/cli/command.h"
-#include "cmd/client/net/cluster.h"
 
 namespace kronika::cmd {
 

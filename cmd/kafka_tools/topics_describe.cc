@@ -6,11 +6,11 @@
 #include <optional>
 #include <set>
 
+#include "client/admin/configs.h"
+#include "client/admin/moves.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/client/admin/configs.h"
-#include "cmd/client/admin/moves.h"
 #include "cmd/kafka_tools/java_order.h"
 #include "cmd/kafka_tools/matching_topics.h"
 #include "cmd/kafka_tools/reassign.h"

@@ -9,9 +9,9 @@
 #include <csignal>
 #include <cstdlib>
 
+#include "client/consumer_groups.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/profiles.h"
-#include "cmd/client/consumer_groups.h"
 #include "config/options.h"
 #include "metadata/configs/group_configs.h"
 #include "metadata/configs/live_configs.h"

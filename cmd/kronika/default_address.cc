@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
+#include "client/net/socket.h"
 #include "cmd/cli/registry_arguments.h"
 #include "cmd/cli/terminal/output.h"
-#include "cmd/client/net/socket.h"
 
 namespace kronika::cmd {
 namespace {

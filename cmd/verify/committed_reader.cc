@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <set>
 
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/consumer_groups.h"
+#include "client/admin/admin.h"
+#include "client/consumer_groups.h"
 #include "cmd/verify/value.h"
 #include "wal/marker.h"
 

@@ -5,8 +5,8 @@
 
 #include <cstdint>
 
-#include "cmd/client/coordinator.h"
-#include "cmd/client/fetcher.h"
+#include "client/coordinator.h"
+#include "client/fetcher.h"
 #include "cmd/verify/replica_scan.h"
 #include "cmd/verify/transaction_checker.h"
 

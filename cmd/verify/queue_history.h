@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "cmd/client/share/acknowledge_type.h"
+#include "client/share/acknowledge_type.h"
 #include "cmd/verify/transaction_history.h"
 
 namespace kronika::verify {

@@ -8,9 +8,9 @@
 #include <optional>
 
 #include "base/rng.h"
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/admin/configs.h"
-#include "cmd/client/transactional_producer.h"
+#include "client/admin/admin.h"
+#include "client/admin/configs.h"
+#include "client/transactional_producer.h"
 #include "cmd/verify/committed_reader.h"
 #include "cmd/verify/value.h"
 

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "cmd/client/share/share_consumer.h"
+#include "client/share/share_consumer.h"
 #include "cmd/verify/history_file.h"
 
 namespace kronika::verify {

@@ -7,8 +7,8 @@
 #include <deque>
 
 #include "base/text/parse_number.h"
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/share_groups.h"
+#include "client/admin/admin.h"
+#include "client/share_groups.h"
 #include "cmd/verify/committed_reader.h"
 #include "cmd/verify/queue_load.h"
 

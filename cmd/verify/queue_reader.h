@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "cmd/client/coordinator.h"
+#include "client/coordinator.h"
 #include "cmd/verify/checker.h"
 #include "cmd/verify/history_file.h"
 

@@ -6,8 +6,8 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/fetcher.h"
+#include "client/admin/admin.h"
+#include "client/fetcher.h"
 
 namespace kronika::verify {
 namespace {

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "cmd/client/net/cluster.h"
+#include "client/net/cluster.h"
 #include "cmd/verify/checker.h"
 
 namespace kronika::verify {

@@ -7,7 +7,7 @@
 #include <deque>
 
 #include "base/rng.h"
-#include "cmd/client/transactional_producer.h"
+#include "client/transactional_producer.h"
 #include "cmd/verify/committed_reader.h"
 #include "cmd/verify/value.h"
 

@@ -9,7 +9,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include "cmd/client/net/cluster.h"
+#include "client/net/cluster.h"
 #include "cmd/verify/history_file.h"
 #include "cmd/verify/transaction_history.h"
 

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "cmd/client/producer.h"
+#include "client/producer.h"
 #include "cmd/verify/history_file.h"
 
 namespace kronika::verify {

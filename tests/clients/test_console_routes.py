@@ -153,7 +153,7 @@ class BuildWithoutThePage(unittest.TestCase):
                 (Path(folder) / "npm").write_text(f"#!/bin/sh\n{npm}\n")
                 (Path(folder) / "npm").chmod(0o755)
             done = run([shutil.which("cmake"), f"-DKRONIKA_PAGE={option}", f"-DOUTPUT={output}",
-                        "-P", ROOT / "cmd/services/console/bundle.cmake"],
+                        "-P", ROOT / "services/console/bundle.cmake"],
                        check=False, environment={"PATH": folder})
             return output.read_text() if done.returncode == 0 else None
 

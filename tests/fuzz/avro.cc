@@ -3,7 +3,7 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/text/split.h"
-#include "cmd/schema/avro/avro_schema.h"
+#include "schema/avro/avro_schema.h"
 #include "tests/fuzz/text_target.h"
 
 namespace kronika::fuzz {

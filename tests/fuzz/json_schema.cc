@@ -4,7 +4,7 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/text/utf8.h"
-#include "cmd/schema/schema.h"
+#include "schema/schema.h"
 #include "tests/fuzz/text_target.h"
 
 namespace kronika::fuzz {

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/text/base64.h"
 #include "base/text/utf8.h"
-#include "cmd/schema/schema.h"
+#include "schema/schema.h"
 #include "tests/fuzz/text_target.h"
 
 namespace kronika::fuzz {

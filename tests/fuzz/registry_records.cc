@@ -3,7 +3,7 @@
 // would write is read back the same.
 #include "base/check.h"
 #include "base/text/split.h"
-#include "cmd/services/registry/state/state.h"
+#include "services/registry/state/state.h"
 #include "tests/fuzz/text_target.h"
 
 namespace kronika::fuzz {

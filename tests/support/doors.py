@@ -36,9 +36,9 @@ def doors():
     for method, path in table("broker/admin/routes.h", r'("[A-Z]+"|kAnyMethod),\s+"(/\S*)",\s+Need::'):
         value = {"/v1/balance/mode/*": "off", "/console/*": ""}.get(path, "1")
         yield Door("admin", "POST" if method == "kAnyMethod" else method.strip('"'), path.replace("*", value))
-    for view in table("cmd/services/console/api.cc", r'\{"([a-z-]+)", &'):
+    for view in table("services/console/api.cc", r'\{"([a-z-]+)", &'):
         yield Door("admin", "POST", f"/console/api/{view}", FORM)
-    for method, path in table("cmd/services/registry/api/routes.cc", r'\{"([A-Z]+)",\s+"(\S*)",'):
+    for method, path in table("services/registry/api/routes.cc", r'\{"([A-Z]+)",\s+"(\S*)",'):
         filled = re.sub(r"\{\w+}", "1", path.replace("{subject}", SUBJECT))
         yield Door("registry", method, f"/{filled}", SCHEMA if method in ("POST", "PUT") else None)
 

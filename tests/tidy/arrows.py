@@ -1,7 +1,8 @@
 """Who may include whom, and which expensive or dangerous headers are confined to which files.
 
-    cmd -> broker -> metadata -> raft -> raft/core -> base
-                        raft, broker -> wal -> base          config -> the options structs of every module
+    cmd -> services -> client -> schema -> base
+           services -> broker -> metadata -> raft -> raft/core -> base
+           raft, broker -> wal -> base          config -> the options structs of every module
 """
 
 import graphlib
@@ -19,6 +20,9 @@ MAY_INCLUDE = {
     "metadata": ("base", "wal", "raft", "proto"),
     "broker": ("base", "wal", "raft", "metadata", "proto"),
     "config": ("base", "wal", "raft", "metadata", "broker"),
+    "schema": ("base",),
+    "client": ("base", "wal", "metadata", "proto", "schema"),
+    "services": ("*",),
     "cmd": ("*",), "bench": ("*",), "tests": ("*",),
 }
 # The order inside a folder, from the top down: a subfolder includes only those behind it. No folders include each other in a circle.
@@ -26,8 +30,8 @@ ORDER = {
     "broker": ("handlers", "console", "node", "admin", "shard", "recovery", "kafka", "mirror", "bucket", "balance", "scrub",
                "replicas", "disks", "membership", "coordinator", "controller", "leadership", "partition", "tiering", "share", "rpc",
                "net", "model", "api"),
-    "cmd": ("kronika", "kafka_tools", "daemon", "services", "verify", "cli", "client", "schema"),
-    "cmd/services": ("console", "health", "registry", "mirror", "surveyor", "backup", "host"),
+    "cmd": ("kronika", "kafka_tools", "daemon", "verify", "cli"),
+    "services": ("console", "health", "registry", "mirror", "surveyor", "backup", "host"),
     "metadata": ("identity", "balance", "controller", "store", "configs", "image", "acl"),
 }
 
@@ -45,7 +49,7 @@ PURE_REASON = ("the Raft core is a pure function of its inputs: no clock, thread
 THREADS = ("thread", "mutex", "shared_mutex", "condition_variable", "future", "stop_token", "semaphore", "latch",
            "barrier")
 # Threads live behind the wrappers of base, and where a library brings its own.
-THREAD_FILES = ("base/", "cmd/", "bench/", "tests/", "wal/rocks_", "raft/peers/")
+THREAD_FILES = ("base/", "schema/", "client/", "services/", "cmd/", "bench/", "tests/", "wal/rocks_", "raft/peers/")
 THREAD_REASON = "a worker is one thread that runs to completion; other threads live behind the wrappers in base"
 
 # Headers that cost seconds in every file that includes them, and tie it to one library: the list of files.
@@ -57,17 +61,17 @@ HEAVY = {
     "yaml-cpp": (r"yaml-cpp/", ("config/yaml.cc", "cmd/cli/terminal/yaml_text.cc")),
     "Asio and Beast": (r"boost/(asio|beast)", ("base/runtime/asio_loop.cc", "base/net/socket_stream.cc", "base/net/tls_handshake.cc",
                                                "broker/net/acceptor.h", "broker/net/listener.cc",
-                                               "broker/admin/http.cc", "cmd/client/net/http_response.cc")),
+                                               "broker/admin/http.cc", "client/net/http_response.cc")),
     "CLI11": (r"CLI/", ("cmd/kronika/main.cc", "tests/sim/main.cc", "proto/kmsgc/main.cc")),
     "nlohmann-json": (r"nlohmann/", ("cmd/kronika/topic/input_record.cc", "cmd/kafka_tools/partition_list.cc",
-                                     "cmd/schema/json_parser.cc")),
+                                     "schema/json_parser.cc")),
     "libcurl": (r"curl/|base/objects/curl_library", ("base/objects/curl_library.h", "base/objects/curl_library.cc",
                                                      "base/objects/http_client.cc")),
     "MIT Kerberos": (r"gssapi/|krb5/|base/crypto/gss_library", ("base/crypto/gss_library.h", "base/crypto/gss_library.cc",
                                                                 "base/crypto/kerberos.cc")),
     "pugixml": (r"pugi", ("base/objects/s3_documents.cc",)),
-    "Valijson": (r"valijson/|cmd/schema/json/valijson_adapter", ("cmd/schema/json/valijson_adapter.h",
-                                                                 "cmd/schema/json/payload_validator.cc")),
+    "Valijson": (r"valijson/|schema/json/valijson_adapter", ("schema/json/valijson_adapter.h",
+                                                                 "schema/json/payload_validator.cc")),
     "liburing": (r"liburing", ("base/disk/uring.h",)),
 }
 HEAVY_REASON = "its headers cost seconds in every file that includes them; include our wrapper instead"
@@ -85,13 +89,13 @@ REFUSED_CODE = (
     (r"\brandom_device\b", "chance comes from Rng, whose seed can be repeated"),
 )
 CLOCKS = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock)::now|\bclock_gettime\b|\bgettimeofday\b")
-CLOCK_FOLDERS = ("base/", "cmd/", "bench/", "tests/", "raft/peers/")
+CLOCK_FOLDERS = ("base/", "schema/", "client/", "services/", "cmd/", "bench/", "tests/", "raft/peers/")
 
 # The main loop reaches ordinary replicas only through the shards' mailboxes. These are the ways around them:
 # (pattern, the files in which it is a problem, those of them that are excepted, what to do instead).
 MAIN_LOOP_FOLDERS = tuple(f"broker/{folder}/" for folder in ("handlers", "console", "node", "admin", "kafka", "membership", "controller"))
 AROUND_MAILBOXES = (
-    (r"\bmain_shard\(\)", ("broker/", "cmd/"), ("broker/shard/shards.h", "broker/node/broker.cc", "broker/node/broker_parts.cc"),
+    (r"\bmain_shard\(\)", ("broker/", "services/", "cmd/"), ("broker/shard/shards.h", "broker/node/broker.cc", "broker/node/broker_parts.cc"),
      "only the broker's start and its coordinators use the main shard directly: ask the shards through Sharded<T>"),
     (r"(?:\bgroups_(?:->|\.)|\benvironment_?\.groups\.|(?<!shard)\.groups\(\)\.)(?:Find\((?!(?:raft::)?kMetadataGroup\))|ForEach\()",
      MAIN_LOOP_FOLDERS, (), "the main loop's GroupManager may lack this group: ask its shard through Sharded<T>"),

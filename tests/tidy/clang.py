@@ -19,7 +19,7 @@ from pathlib import Path
 from compilations import compilations_of, flags_by_file, headers_reached
 
 PROGRAM = "clang++-19"
-FOLDERS = ("base/", "wal/", "raft/", "metadata/", "config/", "broker/", "cmd/")
+FOLDERS = ("base/", "wal/", "raft/", "metadata/", "config/", "broker/", "schema/", "client/", "services/", "cmd/")
 TOLD = re.compile(r"^(?P<place>[^\s:]+:\d+):\d+: (?:fatal )?error: (?P<what>.*)$")
 
 STANDARD = re.compile(r"^#include (<[a-z_]+>|<fmt/format.h>)$", re.MULTILINE)

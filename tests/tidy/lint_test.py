@@ -229,7 +229,7 @@ class Languages(LintTest):
     def test_javascript(self):
         self.use(JavaScript())
         page = 'import { A } from "./a.js";\nexport const b = <A>{document.title}{misspelt}</A>;\n'
-        self.assert_one(self.lint(cmd__b_jsx=page, tests__c_js="process.exit(0);\n"), "cmd/b.jsx:2: 'misspelt' is not defined")
+        self.assert_one(self.lint(services__b_jsx=page, tests__c_js="process.exit(0);\n"), "services/b.jsx:2: 'misspelt' is not defined")
 
     def test_go(self):
         self.use(Go())

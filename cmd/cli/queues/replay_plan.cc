@@ -9,10 +9,10 @@
 
 #include "base/crc32c.h"
 #include "base/text/parse_number.h"
+#include "client/admin/admin.h"
+#include "client/admin/configs.h"
+#include "client/share_groups.h"
 #include "cmd/cli/terminal/time_text.h"
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/admin/configs.h"
-#include "cmd/client/share_groups.h"
 #include "metadata/configs/share_settings.h"
 
 namespace kronika::cmd {

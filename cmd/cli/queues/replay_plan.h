@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "client/share/dead_letter_replay.h"
 #include "cmd/cli/client_arguments.h"
-#include "cmd/client/share/dead_letter_replay.h"
 
 namespace kronika::cmd {
 

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "client/net/clock.h"
 #include "cmd/cli/terminal/progress_line.h"
-#include "cmd/client/net/clock.h"
 
 namespace kronika::cmd {
 

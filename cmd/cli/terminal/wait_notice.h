@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "base/error.h"
-#include "cmd/client/net/clock.h"
+#include "client/net/clock.h"
 
 namespace kronika::cmd {
 

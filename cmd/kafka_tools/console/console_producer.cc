@@ -14,10 +14,10 @@
 #include <list>
 #include <map>
 #include "base/plural.h"
+#include "client/partitioner.h"
+#include "client/producer.h"
 #include "cmd/cli/interrupt.h"
 #include "cmd/cli/terminal/output.h"
-#include "cmd/client/partitioner.h"
-#include "cmd/client/producer.h"
 #include "cmd/kafka_tools/console/console.h"
 #include "cmd/kafka_tools/console/line_format.h"
 #include "cmd/kafka_tools/java_text.h"

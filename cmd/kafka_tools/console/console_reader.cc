@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <map>
+#include "client/fetcher.h"
 #include "cmd/cli/interrupt.h"
-#include "cmd/client/fetcher.h"
 #include "cmd/kafka_tools/console/console.h"
 
 namespace kronika::cmd {

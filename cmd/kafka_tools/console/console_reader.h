@@ -8,8 +8,8 @@
 
 #include <optional>
 #include <string>
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/group_member.h"
+#include "client/admin/admin.h"
+#include "client/group_member.h"
 #include "cmd/kafka_tools/console/console_output.h"
 #include "cmd/kafka_tools/text_pattern.h"
 

@@ -9,8 +9,8 @@
 #include <algorithm>
 #include <tuple>
 #include "base/plural.h"
+#include "client/share/share_consumer.h"
 #include "cmd/cli/terminal/output.h"
-#include "cmd/client/share/share_consumer.h"
 #include "cmd/kafka_tools/console/console_output.h"
 
 namespace kronika::cmd {

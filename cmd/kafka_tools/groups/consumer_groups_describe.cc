@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <map>
+#include "client/admin/admin.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/client/admin/admin.h"
 #include "cmd/kafka_tools/groups/group_tools.h"
 #include "cmd/kafka_tools/java_text.h"
 

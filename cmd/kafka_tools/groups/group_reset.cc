@@ -7,13 +7,13 @@
 #include <array>
 #include <set>
 #include "base/plural.h"
+#include "client/admin/admin.h"
+#include "client/offsets_csv_field.h"
+#include "client/share_groups.h"
 #include "cmd/cli/offset_planner.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/terminal/time_text.h"
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/offsets_csv_field.h"
-#include "cmd/client/share_groups.h"
 #include "cmd/kafka_tools/groups/group_tools.h"
 #include "cmd/kafka_tools/groups/offsets_csv.h"
 #include "cmd/kafka_tools/java_order.h"

@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 #include <vector>
-#include "cmd/client/consumer_groups.h"
+#include "client/consumer_groups.h"
 #include "cmd/kafka_tools/tool.h"
 
 namespace kronika::cmd {

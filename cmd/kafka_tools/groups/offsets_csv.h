@@ -7,7 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
-#include "cmd/client/consumer_groups.h"
+#include "client/consumer_groups.h"
 
 namespace kronika::cmd {
 

@@ -1,5 +1,5 @@
 // kafka-share-groups.sh: its options, and the actions that list and delete.
-#include "cmd/client/share_groups.h"
+#include "client/share_groups.h"
 #include <fmt/format.h>
 #include <algorithm>
 #include <set>

@@ -1,8 +1,8 @@
 // kafka-share-groups.sh --describe: offsets, members or state.
 #include <fmt/format.h>
+#include "client/share_groups.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/client/share_groups.h"
 #include "cmd/kafka_tools/groups/group_tools.h"
 #include "cmd/kafka_tools/java_text.h"
 

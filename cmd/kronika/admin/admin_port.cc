@@ -7,10 +7,10 @@
 #include "base/net/host_addresses.h"
 #include "base/text/base64.h"
 #include "broker/admin/route.h"
+#include "client/net/http_response.h"
+#include "client/net/sasl.h"
+#include "client/net/socket.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/client/net/http_response.h"
-#include "cmd/client/net/sasl.h"
-#include "cmd/client/net/socket.h"
 
 namespace kronika::cmd {
 namespace {

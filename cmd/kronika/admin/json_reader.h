@@ -7,7 +7,7 @@
 
 #include "base/text/parse_number.h"
 #include "broker/api/members.h"
-#include "cmd/schema/json_document.h"
+#include "schema/json_document.h"
 
 namespace kronika::cmd {
 

@@ -6,9 +6,9 @@
 
 #include <algorithm>
 
+#include "client/admin/clients.h"
 #include "cmd/cli/name_filter.h"
 #include "cmd/cli/watch.h"
-#include "cmd/client/admin/clients.h"
 #include "cmd/kronika/clients/client_commands.h"
 
 namespace kronika::cmd {

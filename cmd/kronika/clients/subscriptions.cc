@@ -6,9 +6,9 @@
 
 #include <set>
 
+#include "client/admin/configs.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/units.h"
-#include "cmd/client/admin/configs.h"
 #include "cmd/kronika/clients/client_commands.h"
 
 namespace kronika::cmd {

@@ -8,8 +8,8 @@
 #include "base/ids.h"
 #include "base/net/host_port.h"
 #include "base/result.h"
+#include "client/net/security.h"
 #include "cmd/cli/command.h"
-#include "cmd/client/net/security.h"
 #include "cmd/kronika/admin/admin_api.h"
 
 namespace kronika::cmd {

@@ -8,11 +8,11 @@
 
 #include "base/plural.h"
 #include "broker/api/json.h"
+#include "client/admin/admin.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/health_view.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/watch.h"
-#include "cmd/client/admin/admin.h"
 #include "cmd/kronika/cluster/cluster_upgrade.h"
 #include "cmd/kronika/cluster/problem_summary.h"
 

@@ -9,10 +9,10 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "client/admin/access.h"
+#include "client/admin/features.h"
+#include "client/net/clock.h"
 #include "cmd/cli/client_arguments.h"
-#include "cmd/client/admin/access.h"
-#include "cmd/client/admin/features.h"
-#include "cmd/client/net/clock.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::cmd {

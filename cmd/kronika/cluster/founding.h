@@ -6,7 +6,7 @@
 
 #include "base/net/host_port.h"
 #include "base/result.h"
-#include "cmd/client/net/security.h"
+#include "client/net/security.h"
 
 namespace kronika::cmd {
 

@@ -6,9 +6,9 @@
 #include <cstdio>
 #include <expected>
 
+#include "client/admin/configs.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/watch.h"
-#include "cmd/client/admin/configs.h"
 #include "cmd/kronika/topic/config_edits.h"
 
 namespace kronika::cmd {

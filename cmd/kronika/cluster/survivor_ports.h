@@ -11,7 +11,7 @@
 
 #include "base/net/host_port.h"
 #include "broker/recovery/survey.h"
-#include "cmd/client/net/security.h"
+#include "client/net/security.h"
 
 namespace kronika::cmd {
 

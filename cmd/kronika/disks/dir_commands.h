@@ -5,8 +5,8 @@
 
 #include <cstdint>
 
+#include "client/net/cluster.h"
 #include "cmd/cli/command.h"
-#include "cmd/client/net/cluster.h"
 
 namespace kronika::cmd {
 

@@ -3,10 +3,10 @@
 // Main thread. Exit code 1: a broker that is online did not respond. The others are still listed.
 #include <fmt/format.h>
 
+#include "client/admin/admin.h"
+#include "client/admin/data_dirs.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/watch.h"
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/admin/data_dirs.h"
 #include "cmd/kronika/disks/dir_commands.h"
 #include "cmd/kronika/disks/emptying_plan.h"
 

@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "cmd/client/admin/data_dirs.h"
+#include "client/admin/data_dirs.h"
 
 namespace kronika::cmd {
 

@@ -7,10 +7,10 @@
 
 #include <algorithm>
 
+#include "client/consumer_groups.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/name_filter.h"
 #include "cmd/cli/watch.h"
-#include "cmd/client/consumer_groups.h"
 #include "cmd/kronika/group/group_offsets.h"
 #include "cmd/kronika/group/group_report.h"
 

@@ -6,11 +6,11 @@
 #include <cstdio>
 #include <set>
 
+#include "client/admin/admin.h"
+#include "client/share_groups.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/offset_reset.h"
 #include "cmd/cli/terminal/time_text.h"
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/share_groups.h"
 
 namespace kronika::cmd {
 namespace {

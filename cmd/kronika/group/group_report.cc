@@ -9,10 +9,10 @@
 
 #include "base/plural.h"
 #include "broker/model/consumer_lag.h"
+#include "client/admin/admin.h"
+#include "client/share_groups.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/share_groups.h"
 
 namespace kronika::cmd {
 namespace {

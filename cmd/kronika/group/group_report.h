@@ -7,8 +7,8 @@
 #include <optional>
 #include <vector>
 
+#include "client/share_groups.h"
 #include "cmd/cli/terminal/output.h"
-#include "cmd/client/share_groups.h"
 
 namespace kronika::cmd {
 

@@ -9,12 +9,12 @@
 
 #include <algorithm>
 
+#include "client/hanging.h"
 #include "cmd/cli/name_filter.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/time_text.h"
 #include "cmd/cli/terminal/wait_notice.h"
 #include "cmd/cli/watch.h"
-#include "cmd/client/hanging.h"
 
 namespace kronika::cmd {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <array>
 
-#include "cmd/client/net/socket.h"
+#include "client/net/socket.h"
 #include "cmd/kronika/image/start_log.h"
 #include "config/parts.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cmd/client/admin/admin.h"
+#include "client/admin/admin.h"
 #include "cmd/kronika/image/settings.h"
 
 namespace kronika::cmd::container {

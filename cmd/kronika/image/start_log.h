@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "cmd/client/net/clock.h"
+#include "client/net/clock.h"
 
 namespace kronika::cmd::container {
 

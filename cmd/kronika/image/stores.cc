@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "cmd/client/net/key_store.h"
+#include "client/net/key_store.h"
 #include "config/parts.h"
 
 namespace kronika::cmd::container {

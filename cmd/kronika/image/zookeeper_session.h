@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cmd/client/net/socket.h"
+#include "client/net/socket.h"
 
 namespace kronika::cmd::container {
 

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "cmd/kronika/mirror/mirror_admin.h"
-#include "cmd/services/mirror/inspect_messages.h"
+#include "services/mirror/inspect_messages.h"
 
 namespace kronika::cmd::mirrors {
 

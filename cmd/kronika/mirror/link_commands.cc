@@ -9,8 +9,8 @@
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/kronika/mirror/invocation.h"
 #include "cmd/kronika/mirror/report_view.h"
-#include "cmd/services/mirror/inspect_messages.h"
-#include "cmd/services/mirror/switch_messages.h"
+#include "services/mirror/inspect_messages.h"
+#include "services/mirror/switch_messages.h"
 
 namespace kronika::cmd::mirrors {
 namespace {

@@ -10,10 +10,10 @@
 #include "broker/mirror/promotion.h"
 #include "broker/mirror/report.h"
 #include "broker/rpc/payload_fields.h"
-#include "cmd/client/net/clock.h"
+#include "client/net/clock.h"
 #include "cmd/kronika/cluster/broker_target.h"
-#include "cmd/services/mirror/inspect_messages.h"
 #include "metadata/image/records.h"
+#include "services/mirror/inspect_messages.h"
 
 namespace kronika::cmd::mirrors {
 

@@ -7,7 +7,7 @@
 
 #include "broker/mirror/report_summary.h"
 #include "cmd/cli/terminal/output.h"
-#include "cmd/services/mirror/control/differences.h"
+#include "services/mirror/control/differences.h"
 
 namespace kronika::cmd::mirrors {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "broker/mirror/report.h"
-#include "cmd/services/mirror/inspect_messages.h"
+#include "services/mirror/inspect_messages.h"
 
 namespace kronika::cmd::mirrors {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "broker/mirror/report.h"
-#include "cmd/services/mirror/inspect_messages.h"
-#include "cmd/services/mirror/switch_messages.h"
+#include "services/mirror/inspect_messages.h"
+#include "services/mirror/switch_messages.h"
 
 namespace kronika::cmd::mirrors {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cmd/kronika/mirror/invocation.h"
-#include "cmd/services/mirror/switch_messages.h"
+#include "services/mirror/switch_messages.h"
 
 namespace kronika::cmd::mirrors {
 

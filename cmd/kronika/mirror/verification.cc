@@ -9,7 +9,7 @@
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/kronika/mirror/invocation.h"
 #include "cmd/kronika/mirror/report_view.h"
-#include "cmd/services/mirror/inspect_compare.h"
+#include "services/mirror/inspect_compare.h"
 
 namespace kronika::cmd::mirrors {
 namespace {

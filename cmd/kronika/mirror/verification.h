@@ -7,7 +7,7 @@
 #include <map>
 
 #include "broker/mirror/report.h"
-#include "cmd/services/mirror/inspect_messages.h"
+#include "services/mirror/inspect_messages.h"
 
 namespace kronika::cmd::mirrors {
 

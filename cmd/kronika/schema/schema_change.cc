@@ -3,9 +3,9 @@
 // Main thread.
 #include <fmt/format.h>
 
+#include "client/registry/registry_changes.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/terminal/question.h"
-#include "cmd/client/registry/registry_changes.h"
 #include "cmd/kronika/schema/schema_commands.h"
 #include "metadata/acl/unmatchable.h"
 

@@ -5,11 +5,11 @@
 
 #include <algorithm>
 
+#include "client/registry/schema_cache.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/client/registry/schema_cache.h"
 #include "cmd/kronika/schema/schema_commands.h"
-#include "cmd/schema/subject_name.h"
-#include "cmd/schema/text_diff.h"
+#include "schema/subject_name.h"
+#include "schema/text_diff.h"
 
 namespace kronika::cmd {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "base/plural.h"
 #include "base/text/split.h"
-#include "cmd/client/registry/registry_changes.h"
+#include "client/registry/registry_changes.h"
 #include "cmd/kronika/schema/schema_commands.h"
 #include "config/parts.h"
 

@@ -6,13 +6,13 @@
 
 #include <cstdio>
 
+#include "client/admin/access.h"
+#include "client/admin/lockout.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/lockout_question.h"
 #include "cmd/cli/watch.h"
-#include "cmd/client/admin/access.h"
-#include "cmd/client/admin/lockout.h"
 #include "cmd/kronika/security/acl_choice.h"
-#include "cmd/services/mirror/control/acl_scope.h"
+#include "services/mirror/control/acl_scope.h"
 
 namespace kronika::cmd {
 namespace {

@@ -6,9 +6,9 @@
 
 #include <map>
 
+#include "client/admin/access.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/client/admin/access.h"
 #include "cmd/kronika/security/acl_choice.h"
 
 namespace kronika::cmd {

@@ -6,8 +6,8 @@
 
 #include <cmath>
 
+#include "client/admin/quotas.h"
 #include "cmd/cli/client_arguments.h"
-#include "cmd/client/admin/quotas.h"
 
 namespace kronika::cmd {
 namespace {

@@ -3,8 +3,8 @@
 // Main thread. The cluster itself refuses a mode that would lock the caller out.
 #include <fmt/format.h>
 
+#include "client/admin/access.h"
 #include "cmd/cli/client_arguments.h"
-#include "cmd/client/admin/access.h"
 
 namespace kronika::cmd {
 namespace {

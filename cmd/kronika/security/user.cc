@@ -8,13 +8,13 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "client/admin/access.h"
+#include "client/admin/lockout.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/lockout_question.h"
 #include "cmd/cli/terminal/password_input.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/watch.h"
-#include "cmd/client/admin/access.h"
-#include "cmd/client/admin/lockout.h"
 
 namespace kronika::cmd {
 namespace {

@@ -4,13 +4,13 @@
 // success, and removing what is not there is an error.
 #include <fmt/format.h>
 
+#include "client/admin/access.h"
+#include "client/admin/lockout.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/lockout_question.h"
 #include "cmd/cli/watch.h"
-#include "cmd/client/admin/access.h"
-#include "cmd/client/admin/lockout.h"
-#include "cmd/services/mirror/control/acl_scope.h"
 #include "metadata/acl/unmatchable.h"
+#include "services/mirror/control/acl_scope.h"
 
 namespace kronika::cmd {
 namespace {

@@ -1,8 +1,8 @@
 // `kronika backup`, `restore`, `import` and `export`: their options and results.
-// cmd/services/backup does the work.
+// services/backup does the work.
 //
 // Main thread.
-#include "cmd/services/backup/backup.h"
+#include "services/backup/backup.h"
 
 #include <algorithm>
 #include <functional>
@@ -11,10 +11,10 @@
 #include "cmd/cli/terminal/wait_notice.h"
 #include "cmd/kronika/storage/bucket_arguments.h"
 #include "cmd/kronika/tools/bucket_restore.h"
-#include "cmd/services/backup/export.h"
-#include "cmd/services/backup/formats/manifest.h"
-#include "cmd/services/backup/import.h"
 #include "config/properties.h"
+#include "services/backup/export.h"
+#include "services/backup/formats/manifest.h"
+#include "services/backup/import.h"
 
 namespace kronika::cmd {
 namespace {

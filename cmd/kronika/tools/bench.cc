@@ -9,12 +9,12 @@
 #include <atomic>
 
 #include "base/rng.h"
+#include "client/crew.h"
+#include "client/fetcher.h"
+#include "client/histogram.h"
+#include "client/producer.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/progress.h"
-#include "cmd/client/crew.h"
-#include "cmd/client/fetcher.h"
-#include "cmd/client/histogram.h"
-#include "cmd/client/producer.h"
 
 namespace kronika::cmd {
 namespace {

@@ -7,10 +7,10 @@
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/kronika/storage/bucket_arguments.h"
-#include "cmd/services/backup/bucket/bucket_backup.h"
-#include "cmd/services/backup/bucket/restore_plan.h"
-#include "cmd/services/backup/bucket/survey_names.h"
-#include "cmd/services/backup/restore.h"
+#include "services/backup/bucket/bucket_backup.h"
+#include "services/backup/bucket/restore_plan.h"
+#include "services/backup/bucket/survey_names.h"
+#include "services/backup/restore.h"
 
 namespace kronika::cmd {
 namespace {

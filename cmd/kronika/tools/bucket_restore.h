@@ -5,8 +5,8 @@
 
 #include "cmd/cli/command.h"
 #include "cmd/kronika/tools/copy_report.h"
-#include "cmd/services/backup/backup.h"
-#include "cmd/services/backup/choose.h"
+#include "services/backup/backup.h"
+#include "services/backup/choose.h"
 
 namespace kronika::cmd {
 

@@ -10,7 +10,7 @@
 
 #include "cmd/cli/interrupt.h"
 #include "cmd/cli/terminal/progress.h"
-#include "cmd/services/backup/formats/watcher.h"
+#include "services/backup/formats/watcher.h"
 
 namespace kronika::cmd {
 

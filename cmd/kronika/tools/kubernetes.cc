@@ -7,10 +7,10 @@
 #include <cstdlib>
 
 #include "base/disk/read_file.h"
+#include "client/net/http_response.h"
+#include "client/net/socket.h"
+#include "client/net/tls_client.h"
 #include "cmd/cli/client_arguments.h"
-#include "cmd/client/net/http_response.h"
-#include "cmd/client/net/socket.h"
-#include "cmd/client/net/tls_client.h"
 
 namespace kronika::cmd {
 namespace {

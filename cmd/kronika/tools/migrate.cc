@@ -9,9 +9,9 @@
 #include "base/plural.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/services/backup/first_batches.h"
-#include "cmd/services/backup/migration/source_check.h"
-#include "cmd/services/backup/survey.h"
+#include "services/backup/first_batches.h"
+#include "services/backup/migration/source_check.h"
+#include "services/backup/survey.h"
 
 namespace kronika::cmd {
 namespace {

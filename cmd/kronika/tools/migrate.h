@@ -1,4 +1,4 @@
-// `kronika migrate check`: its options and output. cmd/services/backup/migration does the work.
+// `kronika migrate check`: its options and output. services/backup/migration does the work.
 //
 // Main thread.
 #pragma once

@@ -6,9 +6,9 @@
 #include <filesystem>
 
 #include "base/plural.h"
+#include "client/crew.h"
+#include "client/transactions.h"
 #include "cmd/cli/terminal/progress.h"
-#include "cmd/client/crew.h"
-#include "cmd/client/transactions.h"
 #include "cmd/verify/queue_checker.h"
 #include "cmd/verify/queue_load.h"
 #include "cmd/verify/queue_reader.h"

@@ -7,9 +7,9 @@
 #include <filesystem>
 
 #include "base/plural.h"
+#include "client/crew.h"
+#include "client/transactions.h"
 #include "cmd/cli/terminal/progress.h"
-#include "cmd/client/crew.h"
-#include "cmd/client/transactions.h"
 #include "cmd/verify/committed_reader.h"
 #include "cmd/verify/transformer.h"
 

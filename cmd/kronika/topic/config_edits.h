@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "client/admin/configs.h"
 #include "cmd/cli/command.h"
-#include "cmd/client/admin/configs.h"
 
 namespace kronika::cmd {
 

@@ -10,12 +10,12 @@
 #include <utility>
 
 #include "base/plural.h"
+#include "client/admin/moves.h"
+#include "client/replica_survey.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/progress.h"
 #include "cmd/cli/terminal/wait_notice.h"
 #include "cmd/cli/watch.h"
-#include "cmd/client/admin/moves.h"
-#include "cmd/client/replica_survey.h"
 
 namespace kronika::cmd {
 namespace {

@@ -8,7 +8,7 @@
 #include "cmd/cli/profiles.h"
 #include "cmd/cli/registry_arguments.h"
 #include "cmd/cli/terminal/output.h"
-#include "cmd/schema/json_writer.h"
+#include "schema/json_writer.h"
 
 namespace kronika::cmd {
 namespace {

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "client/registry/schema_encoder.h"
 #include "cmd/cli/command.h"
-#include "cmd/client/registry/schema_encoder.h"
 #include "cmd/kronika/topic/input_record.h"
 #include "wal/record_reader.h"
 

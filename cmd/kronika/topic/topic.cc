@@ -4,10 +4,10 @@
 #include <cstdio>
 #include <set>
 
+#include "client/admin/admin.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/name_filter.h"
 #include "cmd/cli/watch.h"
-#include "cmd/client/admin/admin.h"
 #include "cmd/kronika/topic/topic_create.h"
 #include "cmd/kronika/topic/topic_delete.h"
 #include "cmd/kronika/topic/topic_describe.h"

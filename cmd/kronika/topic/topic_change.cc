@@ -5,12 +5,12 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "client/admin/admin.h"
+#include "client/admin/configs.h"
+#include "client/admin/topic_changes.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/question.h"
 #include "cmd/cli/tiering_loss.h"
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/admin/configs.h"
-#include "cmd/client/admin/topic_changes.h"
 #include "cmd/kronika/topic/config_edits.h"
 
 namespace kronika::cmd {

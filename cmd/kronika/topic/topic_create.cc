@@ -5,11 +5,11 @@
 #include <cstdio>
 
 #include "base/plural.h"
+#include "client/admin/admin.h"
+#include "client/admin/features.h"
+#include "client/admin/topic_changes.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/terminal/units.h"
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/admin/features.h"
-#include "cmd/client/admin/topic_changes.h"
 
 namespace kronika::cmd {
 namespace {

@@ -10,10 +10,10 @@
 #include <set>
 
 #include "base/plural.h"
+#include "client/admin/configs.h"
+#include "client/admin/topic_changes.h"
+#include "client/transactions.h"
 #include "cmd/cli/offsets_deletion.h"
-#include "cmd/client/admin/configs.h"
-#include "cmd/client/admin/topic_changes.h"
-#include "cmd/client/transactions.h"
 #include "metadata/configs/protection.h"
 #include "metadata/configs/schemas_topic.h"
 #include "proto/kafka/constants.h"

@@ -7,12 +7,12 @@
 #include <cstdio>
 
 #include "base/plural.h"
+#include "client/admin/admin.h"
+#include "client/admin/configs.h"
+#include "client/replica_survey.h"
 #include "cmd/cli/name_filter.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/watch.h"
-#include "cmd/client/admin/admin.h"
-#include "cmd/client/admin/configs.h"
-#include "cmd/client/replica_survey.h"
 
 namespace kronika::cmd {
 namespace {

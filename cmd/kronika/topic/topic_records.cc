@@ -16,13 +16,13 @@
 #include <utility>
 
 #include "base/plural.h"
+#include "client/partitioner.h"
+#include "client/producer.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/health_view.h"
 #include "cmd/cli/registry_arguments.h"
 #include "cmd/cli/terminal/input_lines.h"
 #include "cmd/cli/terminal/wait_notice.h"
-#include "cmd/client/partitioner.h"
-#include "cmd/client/producer.h"
 #include "cmd/kronika/topic/input_record.h"
 #include "cmd/kronika/topic/produce_progress.h"
 #include "cmd/kronika/topic/record_schemas.h"

@@ -11,7 +11,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
 from process import run
 
-PAGE = Path(__file__).resolve().parents[3] / "cmd/services/console/page"
+PAGE = Path(__file__).resolve().parents[3] / "services/console/page"
 
 
 @unittest.skipUnless(shutil.which("node"), "not installed: node")

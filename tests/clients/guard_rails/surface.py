@@ -21,9 +21,9 @@ def subcommands(*words):
 def all_entries(tools):
     """`tools` is a folder that `kronika links` has filled. GET routes and the console's views only read."""
     routes = re.findall(r'"(?:POST|PUT|PATCH|DELETE)",\s*"(/[^"]*)"', (ROOT / "broker/admin/routes.h").read_text())
-    for header in (ROOT / "cmd/services/mirror").glob("*.h"):
+    for header in (ROOT / "services/mirror").glob("*.h"):
         routes += re.findall(r'"(/v1/mirror/inspect/[\w-]+)"', header.read_text())
-    actions = re.findall(r'\{"([\w-]+)",\s*&\w+,\s*Route::Kind::kChange', (ROOT / "cmd/services/console/api.cc").read_text())
+    actions = re.findall(r'\{"([\w-]+)",\s*&\w+,\s*Route::Kind::kChange', (ROOT / "services/console/api.cc").read_text())
     commands = [f"{noun} {verb}".strip() for noun in subcommands() for verb in subcommands(noun) or [""]]
     kinds = {"api": APIS, "route": routes, "console": actions, "command": commands, "tool": {each.stem for each in tools.iterdir()}}
     return {f"{kind} {name}" for kind, names in kinds.items() for name in names}

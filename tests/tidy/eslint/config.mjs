@@ -4,7 +4,7 @@ import globals from "globals";
 
 export default [
   js.configs.recommended,
-  { files: ["cmd/**/*.{js,jsx}"], languageOptions: { globals: globals.browser } },
-  { ignores: ["cmd/**"], languageOptions: { globals: globals.node } },
+  { files: ["services/**/*.{js,jsx}"], languageOptions: { globals: globals.browser } },
+  { ignores: ["services/**"], languageOptions: { globals: globals.node } },
   { files: ["**/*.jsx"], languageOptions: { parserOptions: { ecmaFeatures: { jsx: true } } } },
 ];

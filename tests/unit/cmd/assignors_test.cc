@@ -1,6 +1,6 @@
 // Who reads what in a consumer group: every partition once, loads level, and what a member had
 // stays with it. Then the bytes, as Kafka's consumers have them.
-#include "cmd/client/assignors.h"
+#include "client/assignors.h"
 
 #include <gtest/gtest.h>
 

@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <functional>
 
-#include "cmd/services/backup/copy.h"
-#include "cmd/services/backup/first_batches.h"
 #include "proto/kafka/fetch.h"
 #include "proto/kafka/list_offsets.h"
 #include "proto/kafka/metadata.h"
+#include "services/backup/copy.h"
+#include "services/backup/first_batches.h"
 #include "tests/unit/cmd/backup_world.h"
 
 namespace kronika::backup {

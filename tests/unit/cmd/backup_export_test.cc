@@ -1,7 +1,7 @@
 // What an export demands of Kafka's retention, and the files with the groups' offsets.
 // tests/clients/commands/test_import_export.py applies them to a real Kafka.
-#include "cmd/services/backup/rollback/export_offsets.h"
-#include "cmd/services/backup/rollback/export_retention.h"
+#include "services/backup/rollback/export_offsets.h"
+#include "services/backup/rollback/export_retention.h"
 #include "tests/unit/cmd/backup_world.h"
 
 namespace kronika::backup {

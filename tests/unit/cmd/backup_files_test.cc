@@ -1,11 +1,11 @@
 // The files of a backup: its manifest, its segments, and what a restore makes of them.
 #include "base/crc32c.h"
-#include "cmd/client/admin/lockout.h"
-#include "cmd/services/backup/formats/manifest.h"
-#include "cmd/services/backup/restore.h"
-#include "cmd/services/backup/restore_groups.h"
+#include "client/admin/lockout.h"
 #include "metadata/acl/acl_store.h"
 #include "metadata/configs/group_configs.h"
+#include "services/backup/formats/manifest.h"
+#include "services/backup/restore.h"
+#include "services/backup/restore_groups.h"
 #include "tests/unit/cmd/backup_world.h"
 
 namespace kronika::backup {

@@ -2,14 +2,14 @@
 // tests/clients/commands/test_import_export.py has the real one.
 #include <fcntl.h>
 
-#include "cmd/services/backup/export.h"
-#include "cmd/services/backup/formats/kafka_metadata.h"
-#include "cmd/services/backup/formats/kafka_offsets.h"
-#include "cmd/services/backup/import.h"
 #include "proto/kafka/offset_commit_key.h"
 #include "proto/kafka/offset_commit_value.h"
 #include "proto/kafka/share_group_metadata_key.h"
 #include "proto/kafka/versioned.h"
+#include "services/backup/export.h"
+#include "services/backup/formats/kafka_metadata.h"
+#include "services/backup/formats/kafka_offsets.h"
+#include "services/backup/import.h"
 #include "tests/unit/cmd/backup_world.h"
 
 namespace kronika::backup {

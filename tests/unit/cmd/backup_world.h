@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "cmd/services/backup/formats/dense_reader.h"
-#include "cmd/services/backup/formats/log_writer.h"
+#include "services/backup/formats/dense_reader.h"
+#include "services/backup/formats/log_writer.h"
 #include "wal/marker.h"
 #include "wal/record_builder.h"
 

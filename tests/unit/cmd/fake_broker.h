@@ -7,7 +7,7 @@
 #include <functional>
 #include <map>
 
-#include "cmd/client/net/cluster.h"
+#include "client/net/cluster.h"
 #include "proto/kafka/find_coordinator.h"
 #include "proto/kafka/metadata.h"
 

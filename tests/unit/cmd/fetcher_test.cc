@@ -1,5 +1,5 @@
 // What a consumer gets of a fetch with transactions in it.
-#include "cmd/client/fetcher.h"
+#include "client/fetcher.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Open transactions of a leader whose producers do not fit into one answer.
-#include "cmd/client/transactions.h"
+#include "client/transactions.h"
 #include "proto/kafka/describe_producers.h"
 #include "tests/unit/cmd/fake_broker.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/rng.h"
-#include "cmd/client/histogram.h"
+#include "client/histogram.h"
 
 namespace kronika::client {
 namespace {

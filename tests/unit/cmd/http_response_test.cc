@@ -1,5 +1,5 @@
 // ReadHttpResponse: every framing of RFC 9112, in pieces of any size, cut off anywhere.
-#include "cmd/client/net/http_response.h"
+#include "client/net/http_response.h"
 
 #include <gtest/gtest.h>
 

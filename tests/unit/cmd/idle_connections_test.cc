@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/descriptor.h"
-#include "cmd/client/admin/configs.h"
+#include "client/admin/configs.h"
 #include "proto/kafka/describe_configs.h"
 #include "tests/unit/cmd/fake_broker.h"
 

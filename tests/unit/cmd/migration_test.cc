@@ -1,9 +1,9 @@
 // The judgement of `kronika migrate check`, which restore and import share.
 #include <gtest/gtest.h>
 
-#include "cmd/services/backup/choose.h"
-#include "cmd/services/backup/migration/carried_configs.h"
-#include "cmd/services/backup/migration/source_check.h"
+#include "services/backup/choose.h"
+#include "services/backup/migration/carried_configs.h"
+#include "services/backup/migration/source_check.h"
 #include "tests/unit/cmd/backup_world.h"
 
 namespace kronika::backup {

@@ -1,5 +1,5 @@
 // A link carries only the rights of what it copies (safety rule M15).
-#include "cmd/services/mirror/control/acl_scope.h"
+#include "services/mirror/control/acl_scope.h"
 #include "tests/unit/cmd/mirror_link_rig.h"
 
 namespace kronika::mirror::control::link_test {

@@ -7,9 +7,9 @@
 #include "cmd/kronika/mirror/report_view.h"
 #include "cmd/kronika/mirror/reversal_plan.h"
 #include "cmd/kronika/mirror/verification.h"
-#include "cmd/services/mirror/inspect_compare.h"
-#include "cmd/services/mirror/inspect_jobs.h"
 #include "metadata/image/mirror_lookup.h"
+#include "services/mirror/inspect_compare.h"
+#include "services/mirror/inspect_jobs.h"
 
 namespace kronika::cmd::mirrors {
 namespace {

@@ -1,7 +1,7 @@
 // What a link does about the differences between two fake clusters (safety rules M5 and M10).
-#include "cmd/services/mirror/control/comparison_reads.h"
 #include "metadata/controller/mirrors/mirror_changes.h"
 #include "proto/kafka/describe_producers.h"
+#include "services/mirror/control/comparison_reads.h"
 #include "tests/unit/cmd/mirror_link_rig.h"
 
 namespace kronika::mirror::control::link_test {

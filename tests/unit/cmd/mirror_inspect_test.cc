@@ -1,8 +1,8 @@
 // What `kronika mirror reverse` asks of both clusters. The old source's topics are a fake broker's.
 #include "broker/rpc/payload_fields.h"
-#include "cmd/services/mirror/inspect_jobs.h"
 #include "metadata/image/format_version.h"
 #include "proto/kafka/list_offsets.h"
+#include "services/mirror/inspect_jobs.h"
 #include "tests/unit/cmd/fake_broker.h"
 
 namespace kronika::mirror::inspect::ends_test {

@@ -6,7 +6,6 @@
 #include <mutex>
 
 #include "broker/model/mirrored_commit.h"
-#include "cmd/services/mirror/control/promotion.h"
 #include "proto/kafka/describe_acls.h"
 #include "proto/kafka/describe_configs.h"
 #include "proto/kafka/describe_transactions.h"
@@ -17,6 +16,7 @@
 #include "proto/kafka/list_transactions.h"
 #include "proto/kafka/offset_commit.h"
 #include "proto/kafka/offset_fetch.h"
+#include "services/mirror/control/promotion.h"
 #include "tests/unit/cmd/fake_broker.h"
 
 namespace kronika::mirror::control::link_test {

@@ -1,10 +1,10 @@
 // What a link and its end must not tear, bring back or change (safety rules M12 to M14).
 #include "broker/rpc/payload_fields.h"
 #include "cmd/kronika/mirror/doubtful_transactions.h"
-#include "cmd/services/mirror/control/comparison_reads.h"
 #include "proto/kafka/delete_records.h"
 #include "proto/kafka/describe_producers.h"
 #include "proto/kafka/list_config_resources.h"
+#include "services/mirror/control/comparison_reads.h"
 #include "tests/unit/cmd/mirror_link_rig.h"
 
 namespace kronika::mirror::control::link_test {

@@ -5,11 +5,11 @@
 #include <cstdio>
 #include <fstream>
 
-#include "cmd/services/mirror/source_connection.h"
-#include "cmd/services/mirror/source_profile.h"
-#include "cmd/services/mirror/source_session.h"
 #include "proto/kafka/list_offsets.h"
 #include "proto/kafka/offset_for_leader_epoch.h"
+#include "services/mirror/source_connection.h"
+#include "services/mirror/source_profile.h"
+#include "services/mirror/source_session.h"
 #include "tests/unit/cmd/fake_broker.h"
 #include "wal/record_builder.h"
 

@@ -1,5 +1,5 @@
 // Commits and deletions of more offsets than one batch of __consumer_offsets takes.
-#include "cmd/client/consumer_groups.h"
+#include "client/consumer_groups.h"
 #include "proto/kafka/offset_commit.h"
 #include "proto/kafka/offset_delete.h"
 #include "tests/unit/cmd/fake_broker.h"

@@ -1,5 +1,5 @@
 // The host of services, with a real loop and real threads.
-#include "cmd/services/host/service_host.h"
+#include "services/host/service_host.h"
 
 #include <gtest/gtest.h>
 

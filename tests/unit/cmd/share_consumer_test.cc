@@ -1,5 +1,5 @@
 // The share consumer against a broker that gives prepared answers.
-#include "cmd/client/share/share_consumer.h"
+#include "client/share/share_consumer.h"
 
 #include <fmt/core.h>
 

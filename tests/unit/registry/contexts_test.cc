@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "cmd/services/registry/view.h"
+#include "services/registry/view.h"
 #include "tests/unit/registry/registry_world.h"
 
 namespace kronika::registry {

@@ -5,11 +5,11 @@
 
 #include <map>
 
-#include "cmd/schema/json_writer.h"
-#include "cmd/services/registry/api/api.h"
 #include "metadata/configs/schemas_topic.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/image.h"
+#include "schema/json_writer.h"
+#include "services/registry/api/api.h"
 
 namespace kronika::registry {
 

@@ -3,9 +3,9 @@
 
 #include <map>
 
+#include "client/registry/schema_cache.h"
 #include "cmd/cli/client_properties.h"
 #include "cmd/cli/registry_arguments.h"
-#include "cmd/client/registry/schema_cache.h"
 
 namespace kronika::client::registry_test {
 namespace {

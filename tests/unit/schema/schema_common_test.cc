@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
-#include "cmd/schema/framing.h"
-#include "cmd/schema/json_writer.h"
-#include "cmd/schema/text_diff.h"
+#include "schema/framing.h"
+#include "schema/json_writer.h"
+#include "schema/text_diff.h"
 
 namespace kronika::schema::common_test {
 namespace {

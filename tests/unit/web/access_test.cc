@@ -1,5 +1,5 @@
 // Who gets into the console, by where the request comes from and which host it names.
-#include "cmd/services/console/access.h"
+#include "services/console/access.h"
 
 #include <gtest/gtest.h>
 

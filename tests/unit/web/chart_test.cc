@@ -1,5 +1,5 @@
 // The brokers' time series on their way to one chart.
-#include "cmd/services/console/chart.h"
+#include "services/console/chart.h"
 
 #include <gtest/gtest.h>
 

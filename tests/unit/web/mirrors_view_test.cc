@@ -4,7 +4,7 @@
 #include <thread>
 
 #include "base/runtime/asio_loop.h"
-#include "cmd/services/console/api.h"
+#include "services/console/api.h"
 
 namespace kronika::web {
 namespace {

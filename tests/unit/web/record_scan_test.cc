@@ -1,5 +1,5 @@
 // RecordScan over drawn logs with gaps, short fetches and scans that stop early.
-#include "cmd/services/console/record_scan.h"
+#include "services/console/record_scan.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include <map>
 
 #include "base/text/base64.h"
-#include "cmd/schema/json_writer.h"
+#include "schema/json_writer.h"
 #include "tests/unit/schema/avro/avro_support.h"
 
 namespace kronika::schema::avro_test {

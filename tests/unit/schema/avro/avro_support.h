@@ -9,7 +9,7 @@
 
 #include "base/buffer.h"
 #include "base/check.h"
-#include "cmd/schema/schema.h"
+#include "schema/schema.h"
 
 namespace kronika::schema::avro_test {
 

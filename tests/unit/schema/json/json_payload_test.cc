@@ -10,8 +10,8 @@
 
 #include "base/buffer.h"
 #include "base/disk/read_file.h"
-#include "cmd/schema/json_writer.h"
-#include "cmd/schema/schema.h"
+#include "schema/json_writer.h"
+#include "schema/schema.h"
 
 namespace kronika::schema::json_payload_test {
 namespace {

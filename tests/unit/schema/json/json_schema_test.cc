@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/buffer.h"
-#include "cmd/schema/schema.h"
+#include "schema/schema.h"
 
 namespace kronika::schema::json_schema_test {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/buffer.h"
-#include "cmd/schema/schema.h"
+#include "schema/schema.h"
 
 namespace kronika::schema::protobuf_payload_test {
 namespace {

@@ -9,8 +9,8 @@
 
 #include "base/buffer.h"
 #include "base/text/base64.h"
-#include "cmd/schema/protobuf/import_cache.h"
-#include "cmd/schema/schema.h"
+#include "schema/protobuf/import_cache.h"
+#include "schema/schema.h"
 
 namespace kronika::schema::protobuf_schema_test {
 namespace {

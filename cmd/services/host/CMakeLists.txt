@@ -1,2 +1,0 @@
-# What the services inside a broker share.
-kronika_sources(kronika_cmd UNIT services loop_bridge.cc service.cc service_host.cc)
