@@ -1,6 +1,6 @@
-# The quickstart also builds with the compiler and the CMake of a stock Debian 12; see decision 0097.
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
 project(kronika VERSION 0.6.0 LANGUAGES C CXX)
+include(deploy/cmake/compiler.cmake)
 
 # Options. The presets in CMakePresets.json set them; see docs/internals/testing.md.
 option(KRONIKA_TEST_BUILD "Compile planted bugs and tests (never in a release)" OFF)
@@ -31,8 +31,8 @@ set(KRONIKA_HOT_UNITS base runtime record_messages wal partition_log raft_core r
   avro_validator)
 if(KRONIKA_FAST_COMPILE AND CMAKE_CXX_FLAGS MATCHES -O2 AND NOT KRONIKA_PGO)
   set(KRONIKA_COLD_FLAGS -O1)
-  # From g++ 13 on, -O2 implies these options, and a unit without them cannot use the precompiled headers.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13 AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  # -O2 implies these options, and a unit without them cannot use the precompiled headers.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     list(APPEND KRONIKA_COLD_FLAGS -munroll-only-small-loops -mvzeroupper)
   endif()
 endif()
@@ -77,12 +77,7 @@ endif()
 if(KRONIKA_WERROR)
   target_compile_options(kronika_flags INTERFACE -Werror)
 endif()
-if(KRONIKA_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # GCC 12 takes a standard header that comes out of a precompiled one for the user's, and warns inside it. The last flag is
-  # for clang's tools, which cannot read g++'s.
-  target_compile_options(kronika_flags INTERFACE -Wno-array-bounds -Wno-stringop-overread
-    -Wno-stringop-overflow -Wno-restrict -Wno-maybe-uninitialized -Wno-ignored-gch)
-elseif(KRONIKA_PRECOMPILE)
+if(KRONIKA_PRECOMPILE AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   target_compile_options(kronika_flags INTERFACE "SHELL:-Xclang -fno-pch-timestamp")  # for ccache
 endif()
 # A header and not a flag: only the files that include it differ between the trees.

@@ -24,7 +24,7 @@ build_needs="
 "
 test_needs="
   libgtest-dev librapidcheck-dev libbenchmark-dev librdkafka-dev
-  clang-19=clang++-19 libclang-rt-19-dev clang-tidy-19=clang-tidy-19 clang-format-19=clang-format-19 llvm-19
+  clang-22=clang++-22 libclang-rt-22-dev clang-tidy-22=clang-tidy-22 clang-format-22=clang-format-22 llvm-22
 "
 cross_needs="g++-aarch64-linux-gnu qemu-user-static"
 image_needs="buildah=buildah"

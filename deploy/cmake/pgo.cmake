@@ -15,7 +15,7 @@ elseif(KRONIKA_PGO STREQUAL use)
     list(APPEND pgo_flags -mstringop-strategy=libcall)  # with a profile g++ would copy records by itself, in place of glibc's memcpy
   endif()
   add_compile_options(${pgo_flags} -Wno-missing-profile)
-  add_link_options(${pgo_flags} -Wno-stringop-overflow)  # g++ 12 warns falsely inside fmt
+  add_link_options(${pgo_flags})
 elseif(KRONIKA_PGO)
   message(FATAL_ERROR "KRONIKA_PGO is generate, use or empty, not '${KRONIKA_PGO}'")
 endif()

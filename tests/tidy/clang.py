@@ -18,7 +18,7 @@ from pathlib import Path
 
 from compilations import compilations_of, flags_by_file, headers_reached
 
-PROGRAM = "clang++-19"
+PROGRAM = "clang++-22"
 FOLDERS = ("base/", "wal/", "raft/", "metadata/", "config/", "broker/", "schema/", "client/", "services/", "cmd/")
 TOLD = re.compile(r"^(?P<place>[^\s:]+:\d+):\d+: (?:fatal )?error: (?P<what>.*)$")
 

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shlex
+import subprocess
 from pathlib import Path
 
 INCLUDED = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
@@ -15,11 +16,18 @@ def compilations_of(tree):
     return tree.root / "build" / "dev" / "compile_commands.json"
 
 
+@functools.cache
+def library_flag(compiler):
+    """Makes clang read the C++ library of this g++, and not the distribution's."""
+    libgcc = subprocess.check_output([compiler, "-print-libgcc-file-name"], text=True)
+    return f"--gcc-install-dir={Path(libgcc).parent}"
+
+
 def flags_of(command):
-    """What stands behind the compiler's name, without what is compiled and where to, and without what only g++ takes."""
+    """The flags of a command of g++ for clang: without what is compiled and where to, and without what only g++ takes."""
     words = shlex.split(command)
     begin = next(i for i, word in enumerate(words) if word.endswith("++")) + 1
-    out, rest = [], iter(words[begin:])
+    out, rest = [library_flag(words[begin - 1])], iter(words[begin:])
     for word in rest:
         if word in ("-o", "-c", "-include"):  # the last one is g++'s precompiled header
             next(rest)

@@ -26,7 +26,7 @@ NOT_IN_LONG_FORM = "-bugprone-suspicious-include,-clang-analyzer-cplusplus.NewDe
 class Cpp(Linter):
     name = "lint_cpp"
     suffixes = CODE
-    programs = ("clang-tidy-19",)
+    programs = ("clang-tidy-22",)
     # For files outside the build. Without the macro, tests/unit/proto/unhandled_api.cc fails to compile on purpose.
     options = ("--quiet", "--extra-arg=-Igenerated", "--extra-arg=-DHANDLE_ALL=1")
     settings = (".clang-tidy",)

@@ -1,0 +1,21 @@
+# The compilers that Kronika requires (decision 0097): GCC 16, or for the sanitizers clang 22 with GCC 16's library.
+
+# kronika_require(TOOL FOUND NEEDED)
+function(kronika_require tool found needed)
+  if(found VERSION_LESS needed)
+    message(FATAL_ERROR " Kronika needs ${tool} ${needed} or newer, and found ${found}; see CONTRIBUTING.md#tools")
+  endif()
+endfunction()
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  kronika_require(clang ${CMAKE_CXX_COMPILER_VERSION} 22)
+  # By itself clang would take the library of the distribution's GCC.
+  execute_process(COMMAND g++ -dumpfullversion OUTPUT_VARIABLE gcc_version OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  kronika_require(GCC ${gcc_version} 16)
+  execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc)
+  cmake_path(GET libgcc PARENT_PATH gcc_folder)
+  add_compile_options(--gcc-install-dir=${gcc_folder})
+  add_link_options(--gcc-install-dir=${gcc_folder})
+else()
+  kronika_require(GCC ${CMAKE_CXX_COMPILER_VERSION} 16)
+endif()
