@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
-
 namespace kronika::raft {
 namespace {
 
@@ -75,7 +73,7 @@ const LeaderState* LeaderStates::Find(GroupId group) const {
 bool LeaderStates::IsOutOfSync(GroupId group, BrokerId broker) const {
   const LeaderState* state = Find(group);
   return state != nullptr && state->leader != kNoBroker && state->leader != broker &&
-         !Contains(state->isr, broker);
+         !std::ranges::contains(state->isr, broker);
 }
 
 std::vector<LeaderState> LeaderStates::TakeChanges() {

@@ -5,8 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/contains.h"
-
 namespace kronika::raft {
 namespace {
 
@@ -188,7 +186,7 @@ void Quiescence::WakeForSilence(std::uint64_t ticks) {
     if (asleep() == 0) return;
     for (const auto& [id, group] : groups_) {
       if (group->asleep() && HasReplicaOn(*group, peer) &&
-          Contains(links, peers_.Link(peer, *group)))
+          std::ranges::contains(links, peers_.Link(peer, *group)))
         Wake(*group);
     }
   }

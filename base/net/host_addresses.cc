@@ -10,7 +10,6 @@
 #include <array>
 #include <memory>
 
-#include "base/contains.h"
 #include "base/net/host_port.h"
 
 namespace kronika {
@@ -55,7 +54,7 @@ bool IsThisMachine(const std::string& host) {
     ::freeifaddrs(interfaces);
   }
   return std::ranges::any_of(AddressesOf(host), [&](const std::string& address) {
-    return HostPort{.host = address}.loopback() || Contains(own, address);
+    return HostPort{.host = address}.loopback() || std::ranges::contains(own, address);
   });
 }
 

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/contains.h"
 #include "base/plural.h"
 
 namespace kronika::broker {
@@ -60,8 +59,8 @@ bool ClusterNews::ShouldSpeak(BrokerId id) const {
   if (controller == id || controller == self) return true;
   return std::ranges::any_of(known_, [&](const auto& item) {
     const Known& group = item.second;
-    return (group.leader == id && Contains(group.in_sync, self)) ||
-           (group.leader == self && Contains(group.in_sync, id));
+    return (group.leader == id && std::ranges::contains(group.in_sync, self)) ||
+           (group.leader == self && std::ranges::contains(group.in_sync, id));
   });
 }
 
@@ -146,8 +145,8 @@ void ClusterNews::OnLeaderState(const raft::LeaderState& state) {
 
 void ClusterNews::OnInSync(GroupId group, const Known& before, const Known& now) {
   for (auto& [id, peer] : peers_) {
-    const bool is = Contains(now.in_sync, id);
-    if (is == Contains(before.in_sync, id)) continue;
+    const bool is = std::ranges::contains(now.in_sync, id);
+    if (is == std::ranges::contains(before.in_sync, id)) continue;
     const bool changed = is ? peer.behind.erase(group) > 0 : peer.behind.insert(group).second;
     if (changed) peer.behind_since = environment_.loop.Now();
   }

@@ -1,10 +1,10 @@
 // See router.h.
 #include "broker/admin/router.h"
 
+#include <algorithm>
 #include <memory>
 
 #include "base/check.h"
-#include "base/contains.h"
 #include "broker/admin/parameters.h"
 #include "broker/admin/routes.h"
 #include "broker/api/json.h"
@@ -60,7 +60,7 @@ void RenderAndRespond(Loop& loop, std::size_t items, std::move_only_function<Htt
 }  // namespace
 
 void Router::Add(const RouteSpec& route, std::any handler) {
-  KRONIKA_CHECK(Contains(Routes(), &route), "the route is missing from route::kAll");
+  KRONIKA_CHECK(std::ranges::contains(Routes(), &route), "the route is missing from route::kAll");
   handlers_[&route] = std::move(handler);
 }
 

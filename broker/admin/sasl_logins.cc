@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
 #include "broker/admin/route.h"
 
 namespace kronika::broker::admin {
@@ -42,7 +41,7 @@ HttpAnswer SaslLogins::TakeMessage(const HttpRequest& request, std::string_view 
     const auto offered =
         realm->MechanismsFor({.protocol = request.encrypted ? SecurityProtocol::kSaslSsl
                                                             : SecurityProtocol::kSaslPlaintext});
-    if (!Contains(offered, mechanism)) {
+    if (!std::ranges::contains(offered, mechanism)) {
       return SaslRefusal(
           401, fmt::format("the mechanisms of this connection are {}", fmt::join(offered, ", ")));
     }

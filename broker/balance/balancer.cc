@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <ranges>
 
-#include "base/contains.h"
 #include "broker/balance/plan_report.h"
 #include "metadata/configs/live_configs.h"
 
@@ -184,7 +183,7 @@ void Balancer::SetAsideFailedMoves(const Round& round) {
 
 void Balancer::LogChanges(const metadata::BalancePlan& plan) {
   for (const BrokerId id : plan.replaced) {
-    if (Contains(told_replaced_, id)) continue;
+    if (std::ranges::contains(told_replaced_, id)) continue;
     log_.Warn(
         "broker {} has been offline for longer than balance.repair.after.ms; reassigning its "
         "replicas and its metadata vote to other brokers where possible; see `kronika cluster "

@@ -1,9 +1,8 @@
 // See presence.h.
 #include "broker/balance/presence.h"
 
+#include <algorithm>
 #include <utility>
-
-#include "base/contains.h"
 
 namespace kronika::broker {
 
@@ -14,7 +13,7 @@ bool Presence::Observe(const metadata::Image& image, const std::vector<BrokerId>
     const metadata::Broker& broker = *image.FindBroker(id);
     Seen& seen = next[id] = {broker.boot_epoch, broker.state, std::nullopt};
     const auto before = brokers_.find(id);
-    if (Contains(live, id)) {
+    if (std::ranges::contains(live, id)) {
       if (before != brokers_.end() && before->second.away_since)
         absences_.push_back({id, now - *before->second.away_since, now});
       continue;

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <string>
 
-#include "base/contains.h"
 #include "base/steps.h"
 #include "broker/scrub/scrub_parts.h"
 #include "proto/controller.pb.h"
@@ -17,8 +16,10 @@ namespace {
 void NoteBehind(const raft::NodeStatus& leader, const metadata::GroupMembers& members,
                 std::int64_t in_sync_ticks, wire::LoadReport& report) {
   for (const raft::ReplicaStatus& replica : leader.replicas) {
-    const bool votes = Contains(members.voters, replica.id);
-    if (replica.id == leader.self || (!votes && !Contains(members.learners, replica.id))) continue;
+    const bool votes = std::ranges::contains(members.voters, replica.id);
+    if (replica.id == leader.self ||
+        (!votes && !std::ranges::contains(members.learners, replica.id)))
+      continue;
     // A learner's acknowledgement is the proof that its history is the leader's (SAFETY A20).
     const bool proven = votes || replica.match != Index{};
     const bool in_sync = proven && replica.ticks_since_caught_up <= in_sync_ticks;
@@ -44,7 +45,7 @@ void NoteFailingMove(const raft::SnapshotRouter& snapshots, GroupId group,
   if (!members.wish || report.failing_size() >= ShardLoad::kFaultsMax) return;
   for (const raft::ReplicaId voter : members.wish->voters) {
     std::string error = snapshots.WhyFailing(group, voter);
-    if (error.empty() || Contains(members.voters, voter)) continue;
+    if (error.empty() || std::ranges::contains(members.voters, voter)) continue;
     std::ranges::replace(error, '\n', ' ');
     auto& failing = *report.add_failing();
     failing.set_group(group.value);

@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -20,7 +18,7 @@ void MarkWriter::OnListing(const Marks& listed, const MarkVerdict& verdict) {
   if (busy_ || verdict.standing == Standing::kOtherPlace) return;
   const metadata::ImagePtr image = environment_.image();
   const metadata::OwnerMark newest = NewestMark(image->ownership);
-  const bool missing = !image->ownership.marks.empty() && !Contains(listed, newest);
+  const bool missing = !image->ownership.marks.empty() && !std::ranges::contains(listed, newest);
   if (verdict.standing == Standing::kBehind) {
     // The holder of a later claim would take no notice.
     const bool tells = verdict.foreign && verdict.foreign->claim == newest.claim;

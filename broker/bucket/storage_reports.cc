@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/contains.h"
 #include "base/plural.h"
 #include "broker/api/released_text.h"
 #include "broker/bucket/bucket_parts.h"
@@ -167,7 +166,7 @@ Slice StorageReports::Encode(const TierTotals& totals, const TierSummary& summar
 
 void StorageReports::Collect(std::function<void(Collected)> done) {
   auto brokers = parts_.environment.image()->RegisteredBrokers();
-  if (!Contains(brokers, environment_.self)) brokers.push_back(environment_.self);
+  if (!std::ranges::contains(brokers, environment_.self)) brokers.push_back(environment_.self);
   const auto answers = std::make_shared<std::map<BrokerId, Result<Slice>>>();
   for (const BrokerId id : brokers) {
     auto take = scope_.Guard([this, answers, id, all = brokers.size(), done](Result<Slice> answer) {

@@ -7,7 +7,6 @@
 #include <memory>
 #include <utility>
 
-#include "base/contains.h"
 #include "base/text/name_list.h"
 #include "broker/rpc/payload_fields.h"
 #include "broker/rpc/peer_calls.h"
@@ -224,7 +223,7 @@ void ReportGatherer::Gather(const std::string& link, Callback<MirrorReport> done
   if (image->mirror_links.empty())
     return done(JoinMirrorShares(*image, link, {}, scope_.WallNowMs()));
   auto brokers = image->RegisteredBrokers();
-  if (!Contains(brokers, environment_.self)) brokers.push_back(environment_.self);
+  if (!std::ranges::contains(brokers, environment_.self)) brokers.push_back(environment_.self);
   const auto add = std::make_shared<Callback<Slice>>(
       scope_.Guard([this, image, link, shares = Slices(), left = brokers.size(),
                     done = std::move(done)](Result<Slice> bytes) mutable {

@@ -7,7 +7,6 @@
 #include <ranges>
 #include <utility>
 
-#include "base/contains.h"
 #include "base/plural.h"
 #include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
@@ -259,7 +258,7 @@ HealthWarnings BrokersUnfit(Broker& broker) {
     if (each.broker != broker.config().self.broker && !broker.fitness().Of(each.broker).Hangs())
       continue;
     std::string_view condition;
-    if (Contains(kHangReasons, each.reason)) condition = "disk_hangs";
+    if (std::ranges::contains(kHangReasons, each.reason)) condition = "disk_hangs";
     if (each.reason == UnfitReason::kShortDisk && each.broker == broker.config().self.broker &&
         broker.fitness().shortage())
       condition = "disk_shortage";

@@ -1,7 +1,8 @@
 // Opening, stopping and counting; see server.h.
 #include "broker/node/server.h"
 
-#include "base/contains.h"
+#include <algorithm>
+
 #include "base/crypto/crypto_pool.h"
 #include "base/precise_clock.h"
 #include "broker/admin/metrics/login_metrics.h"
@@ -171,7 +172,7 @@ Status Server::FollowSwitch(const metadata::SiteSwitch& state) {
   for (std::size_t i = 0; i < listeners_.size(); ++i) {
     net::Listener& listener = *listeners_[i];
     const std::string& name = options_.listeners[i].name;
-    if (!state.closes_listeners() || !Contains(state.listeners, name)) {
+    if (!state.closes_listeners() || !std::ranges::contains(state.listeners, name)) {
       if (!listener.serving()) KRONIKA_TRY(listener.Serve(*logins_));
     } else if (listener.serving()) {
       listener.Suspend();

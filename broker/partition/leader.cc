@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "base/contains.h"
 #include "broker/partition/batch_checker.h"
 #include "broker/partition/batch_validation.h"
 #include "broker/partition/confirmations.h"
@@ -105,7 +104,8 @@ bool Leader::FollowerHasCaughtUp(const raft::NodeStatus& status) const {
   return std::ranges::any_of(status.replicas, [&](const raft::ReplicaStatus& replica) {
     return replica.voter && replica.acknowledged &&
            replica.ticks_since_caught_up <= lag_ticks_max &&
-           !Contains(in_sync_, replica.id.broker) && !environment_.disk_is_full(replica.id.broker);
+           !std::ranges::contains(in_sync_, replica.id.broker) &&
+           !environment_.disk_is_full(replica.id.broker);
   });
 }
 

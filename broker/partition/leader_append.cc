@@ -7,7 +7,6 @@
 #include <string>
 #include <utility>
 
-#include "base/contains.h"
 #include "broker/partition/batch_checker.h"
 #include "broker/partition/confirmations.h"
 #include "broker/partition/leader.h"
@@ -231,7 +230,7 @@ ProducerVerdict Leader::CheckProducer(const wal::BatchHeader& header) const {
 bool Leader::TryAppend(CheckedBatch& checked) {
   // A leader that is leaving the group would step down before it could answer.
   const raft::Membership& members = group_.status().membership;
-  if (members.joint() && !Contains(members.voters, group_.self())) return false;
+  if (members.joint() && !std::ranges::contains(members.voters, group_.self())) return false;
   ProducerState& producers = log_.producers();
   wal::BatchHeader& header = checked.header;
   Slice batch = checked.batch;

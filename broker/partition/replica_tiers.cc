@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
 #include "broker/partition/state/control_entry.h"
 #include "wal/log/partition_log.h"
 #include "wal/log/scrub/repair.h"
@@ -320,8 +319,8 @@ void ReplicaTiers::Adopt(const RestoreRequest& request, AppendDone done) {
   if (!catalog) return done(NotAdopted(catalog.error().Describe()));
   const metadata::PartitionRef place = tiering_->environment().image()->FindGroup(group_id());
   for (const auto& [folder, from] : catalog->folders) {
-    if (!place ||
-        !Contains(place.topic->origins, metadata::TopicFolder{folder.cluster, folder.topic}))
+    if (!place || !std::ranges::contains(place.topic->origins,
+                                         metadata::TopicFolder{folder.cluster, folder.topic}))
       return done(
           NotAdopted(folder.Prefix() +
                      " is not one of the bucket prefixes that the topic is being restored from"));

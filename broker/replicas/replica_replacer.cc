@@ -1,9 +1,9 @@
 // See replica_replacer.h.
 #include "broker/replicas/replica_replacer.h"
 
+#include <algorithm>
 #include <set>
 
-#include "base/contains.h"
 #include "broker/controller/testimony.h"
 #include "broker/rpc/operations.h"
 #include "broker/rpc/peer_calls.h"
@@ -15,8 +15,8 @@ raft::ReplicaId ReplicaReplacer::FindReplaceable(const metadata::Image& image,
   const auto* members = image.FindMembers(group);
   if (members == nullptr) return {};
   const raft::ReplicaId own = members->ReplicaOf(environment_.self);
-  const bool is_awaited =
-      members->wish && Contains(members->wish->voters, own) && !Contains(members->voters, own);
+  const bool is_awaited = members->wish && std::ranges::contains(members->wish->voters, own) &&
+                          !std::ranges::contains(members->voters, own);
   return !members->wish || is_awaited ? own : raft::ReplicaId();
 }
 

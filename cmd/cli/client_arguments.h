@@ -4,11 +4,11 @@
 // Main thread. An error of these functions is the user's: exit code 2.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 #include <vector>
 
-#include "base/contains.h"
 #include "base/text/parse_number.h"
 #include "base/text/split.h"
 #include "client/net/cluster.h"
@@ -59,7 +59,7 @@ struct TopicChoice {
   std::vector<std::int32_t> partitions;
 
   bool Includes(std::int32_t partition) const {
-    return partitions.empty() || Contains(partitions, partition);
+    return partitions.empty() || std::ranges::contains(partitions, partition);
   }
 };
 // All that were given for `name`.

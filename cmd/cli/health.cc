@@ -6,7 +6,6 @@
 
 #include <algorithm>
 
-#include "base/contains.h"
 #include "base/plural.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/progress_line.h"
@@ -185,8 +184,8 @@ class Judgement {
                   .offline = offline.size(),
                   .full = full,
                   .damaged = damaged,
-                  .leader_is_offline = Contains(offline, partition.leader),
-                  .leader_is_short = Contains(short_of_disk, partition.leader)},
+                  .leader_is_offline = std::ranges::contains(offline, partition.leader),
+                  .leader_is_short = std::ranges::contains(short_of_disk, partition.leader)},
                  problem);
     problem.cause = problem.text;
     problem.offline = offline;

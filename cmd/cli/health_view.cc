@@ -5,7 +5,6 @@
 #include <cstdio>
 #include <utility>
 
-#include "base/contains.h"
 #include "base/plural.h"
 #include "base/text/parse_number.h"
 #include "base/text/split.h"
@@ -81,7 +80,7 @@ void AddCatchUpsAndWarnings(const kafka::DescribeLogDirsResponse& answer, Health
     view.catch_ups.push_back({each.broker_id, each.partitions, each.bytes_left, each.seconds_left});
   for (const auto& each : answer.warnings) {
     auto& lines = each.kind == "objects_lost" ? view.bucket_losses : view.warnings;
-    if (!Contains(lines, each.text)) lines.push_back(each.text);
+    if (!std::ranges::contains(lines, each.text)) lines.push_back(each.text);
     if (each.condition == "disk_shortage") view.shortages.emplace(each.broker_id, each.text);
     if (each.condition == "disk_hangs") view.hanging.emplace(each.broker_id, each.text);
     if (const auto hanging = HangingInReleasedWarning(each.text); hanging && each.broker_id < 0)
@@ -104,7 +103,7 @@ Result<client::DataDirs> AskForDirs(client::Cluster& cluster, std::int32_t broke
   auto& asked = request.topics.emplace();
   for (const auto& topic : topics) {
     for (const auto& each : topic.partitions) {
-      if (!Contains(each.replicas, broker)) continue;
+      if (!std::ranges::contains(each.replicas, broker)) continue;
       if (asked.empty() || asked.back().topic != topic.name)
         asked.emplace_back().topic = topic.name;
       asked.back().partitions.push_back(each.index);

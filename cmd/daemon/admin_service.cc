@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
 #include "base/net/host_addresses.h"
 #include "broker/api/json.h"
 #include "broker/api/released_text.h"
@@ -34,8 +33,9 @@ AnonymousAccess AnonymousAccessOf(const config::Options& options, HttpPortKind p
   const bool is_admin = port == HttpPortKind::kAdmin;
   const HostPort address = is_admin ? options.admin_listener : *options.schema_registry_listener;
   // `true` speaks only of the ports that other machines reach.
-  const bool is_exempt = Contains(options.allow_insecure_on, is_admin ? "admin" : "registry") ||
-                         (options.allow_insecure && !address.loopback());
+  const bool is_exempt =
+      std::ranges::contains(options.allow_insecure_on, is_admin ? "admin" : "registry") ||
+      (options.allow_insecure && !address.loopback());
   if (is_exempt) {
     out.exemption = is_admin && out.has_listener_with_login
                         ? AnonymousAccess::Exemption::kReports
@@ -105,7 +105,7 @@ broker::admin::GuardOptions GuardOptionsOf(const config::Options& options, HttpP
 }
 
 broker::KeySource* BearerKeysOf(const config::Options& options, broker::KeySource* keys) {
-  return Contains(options.sasl_mechanisms, "OAUTHBEARER") ? keys : nullptr;
+  return std::ranges::contains(options.sasl_mechanisms, "OAUTHBEARER") ? keys : nullptr;
 }
 
 broker::admin::KnownRights RightsKnownTo(const broker::Broker& broker) {

@@ -1,9 +1,9 @@
 // See peer_security.h.
 #include "cmd/daemon/peer_security.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
 #include "metadata/image/image.h"
 
 namespace kronika::cmd {
@@ -64,7 +64,7 @@ raft::TransportChoice TransportChoiceOf(config::PeerTransport value) {
 
 bool KeepsOtherUsersOut(const config::Options& options, const metadata::Image* image) {
   if (!options.peer_listener.loopback() || options.peer_tls == config::PeerTls::kRequire ||
-      Contains(options.allow_insecure_on, "peer"))
+      std::ranges::contains(options.allow_insecure_on, "peer"))
     return false;
   return options.HasSecurity() ||
          (image != nullptr && image->rights == metadata::RightsMode::kEnforce);

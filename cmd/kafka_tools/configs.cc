@@ -57,7 +57,7 @@ Status CheckTypes(const std::vector<std::string>& types) {
   for (const std::string& type : types) {
     if (std::ranges::count(types, type) > 1)
       return BadInput("Duplicate entity type(s) specified: " + type);
-    if (Contains(std::views::values(kEntityOptions), type)) continue;
+    if (std::ranges::contains(std::views::values(kEntityOptions), type)) continue;
     return BadInput(
         fmt::format("Invalid entity type {}, the entity type must be one of topics, clients, "
                     "users, brokers, ips, client-metrics, groups, broker-loggers with a "
@@ -65,8 +65,8 @@ Status CheckTypes(const std::vector<std::string>& types) {
                     type));
   }
   if (types.empty()) return BadInput("At least one entity type must be specified");
-  if (types.size() == 1 ||
-      (types.size() == 2 && Contains(types, "users") && Contains(types, "clients")))
+  if (types.size() == 1 || (types.size() == 2 && std::ranges::contains(types, "users") &&
+                            std::ranges::contains(types, "clients")))
     return {};
   return BadInput("Only 'users' and 'clients' entity types may be specified together");
 }
@@ -269,7 +269,7 @@ Result<std::vector<std::string>> KnownNames(client::Cluster& cluster, const Enti
 Status Describe(client::Cluster& cluster, const Entity& entity, bool all) {
   if (entity.is_client()) return DescribeClientConfigs(cluster, entity);
   KRONIKA_ASSIGN(const auto known, KnownNames(cluster, entity));
-  if (!entity.names.empty() && !all && !Contains(known, entity.names.front())) {
+  if (!entity.names.empty() && !all && !std::ranges::contains(known, entity.names.front())) {
     if (entity.type() == "topics") KRONIKA_TRY(cluster.Describe(entity.names));  // or hidden?
     PrintLine(fmt::format("The {} '{}' doesn't exist and doesn't have dynamic config.",
                           entity.noun(), entity.names.front()));

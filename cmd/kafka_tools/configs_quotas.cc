@@ -1,6 +1,8 @@
 // See configs_quotas.h.
 #include "cmd/kafka_tools/configs_quotas.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -37,7 +39,8 @@ client::QuotaFilter QuotaFilterOf(const NamedEntities& entities) {
 }
 
 bool HasCredentials(const NamedEntities& entities) {
-  return entities.types == std::vector<std::string>{"users"} && !Contains(entities.names, "");
+  return entities.types == std::vector<std::string>{"users"} &&
+         !std::ranges::contains(entities.names, "");
 }
 
 void PrintEntityQuotas(const EntityQuotas& quotas) {

@@ -5,7 +5,6 @@
 #include <map>
 #include <utility>
 
-#include "base/contains.h"
 #include "metadata/balance/goals.h"
 
 namespace kronika::metadata {
@@ -42,7 +41,8 @@ class ByteExchange {
 
  private:
   bool MayGo(const Item& item, Node& from, const Node& to) const {
-    return Contains(item.places, &from) && layout_.MayTake(item, from, to, MoveReason::kBytes);
+    return std::ranges::contains(item.places, &from) &&
+           layout_.MayTake(item, from, to, MoveReason::kBytes);
   }
   bool HasMore(std::size_t topic, const Node& one, const Node& other) const {
     return layout_.CountsOf(topic, one).replicas > layout_.CountsOf(topic, other).replicas;

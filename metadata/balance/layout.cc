@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/moves.h"
 #include "metadata/controller/placement.h"
@@ -160,7 +159,8 @@ std::string Layout::WhySetAside(GroupId group) const {
 // Whether the move is in an operator's way, and the partition can stay where it is.
 bool Layout::IsUnwanted(const Item& item, const MembershipWish& wish) const {
   if (facts_.image->balance_mode == BalanceMode::kOff) return false;
-  if (!std::ranges::all_of(item.places, [&](Node* node) { return Contains(serving_, node); }))
+  if (!std::ranges::all_of(item.places,
+                           [&](Node* node) { return std::ranges::contains(serving_, node); }))
     return false;
   if (wish.reason >= MoveReason::kReplicas && GivesWay()) return true;
   return std::ranges::any_of(PlacesOf(item.partition->members).adding,
@@ -172,7 +172,7 @@ void Layout::AddMoveUnderWay(Item& item, const MembershipWish& wish) {
   const GroupMembers& members = item.partition->members;
   const bool stuck = facts_.failing.contains(group) || facts_.differing.contains(group);
   const bool copies = std::ranges::any_of(wish.voters, [&](raft::ReplicaId voter) {
-    return !Contains(BrokersOf(members.voters), voter.broker);
+    return !std::ranges::contains(BrokersOf(members.voters), voter.broker);
   });
   if (copies && wish.reason > MoveReason::kRepair && item.led && !item.partition->pinned &&
       (stuck || IsUnwanted(item, wish))) {
@@ -186,7 +186,8 @@ void Layout::AddMoveUnderWay(Item& item, const MembershipWish& wish) {
   PlannedMove move = Shift(item, NodesOf(wish.voters), wish.reason);
   move.stuck = facts_.failing.contains(group);
   for (const raft::ReplicaId voter : wish.voters) {
-    const bool renewed = Contains(move.from, voter.broker) && !Contains(members.voters, voter);
+    const bool renewed = std::ranges::contains(move.from, voter.broker) &&
+                         !std::ranges::contains(members.voters, voter);
     if (!renewed) continue;
     nodes_.at(voter.broker).incoming_bytes += item.bytes;
     move.bytes += item.bytes;
@@ -241,11 +242,11 @@ PlannedMove Layout::Shift(Item& item, Places to, MoveReason reason) {
   PlannedMove move{.group = item.partition->group, .reason = reason, .from = {}, .to = {}};
   for (Node* node : item.places) {
     move.from.push_back(node->id);
-    if (!Contains(to, node)) node->outgoing_bytes += item.bytes;
+    if (!std::ranges::contains(to, node)) node->outgoing_bytes += item.bytes;
   }
   for (Node* node : to) {
     move.to.push_back(node->id);
-    if (Contains(item.places, node) || Stores(*node, item)) continue;
+    if (std::ranges::contains(item.places, node) || Stores(*node, item)) continue;
     node->incoming_bytes += item.bytes;
     move.bytes += item.bytes;
   }

@@ -6,7 +6,6 @@
 #include <functional>
 #include <tuple>
 
-#include "base/contains.h"
 #include "metadata/balance/goals.h"
 
 namespace kronika::metadata {
@@ -22,7 +21,7 @@ Layout::Node* BestTarget(const Layout& layout, const Layout::Item& item,
   for (Layout::Node* node : layout.targets()) {
     const std::int64_t overlap = Layout::Overlap(places, leaves, *node);
     if (best && overlap > std::get<0>(best_rank)) continue;
-    if (Contains(places, node) || !layout.HasRoom(*node, item, reason)) continue;
+    if (std::ranges::contains(places, node) || !layout.HasRoom(*node, item, reason)) continue;
     const std::tuple rank(overlap, node->unfit, !Layout::Stores(*node, item),
                           layout.CountsOf(item.topic, *node).replicas, node->counts.replicas);
     if (!best || rank < best_rank) std::tie(best, best_rank) = std::tie(node, rank);
@@ -35,7 +34,8 @@ Layout::Node* Substitute(Layout& layout, const Layout::Item& item, const Layout:
                          const Layout::Node& absent) {
   const GroupMembers& members = item.partition->members;
   // A move that needs nothing of the absent broker ends first.
-  if (members.wish && Contains(members.voters, members.ReplicaOf(absent.id))) return nullptr;
+  if (members.wish && std::ranges::contains(members.voters, members.ReplicaOf(absent.id)))
+    return nullptr;
   std::string_view why = "no other available broker has enough disk space; add a broker";
   if (!item.led) {
     why = "the partition has no leader; bring that broker back, or see docs/operate/recover.md";
@@ -79,7 +79,7 @@ void SpreadOne(Layout& layout, Layout::Item& item) {
   for (Layout::Node* from : fullest_first) {
     const std::int64_t now = Layout::Overlap(places, from, *from);
     const auto is_better = [&](Layout::Node* to) {
-      return Layout::Overlap(places, from, *to) < now && !Contains(places, to);
+      return Layout::Overlap(places, from, *to) < now && !std::ranges::contains(places, to);
     };
     if (now == 0 || std::ranges::none_of(layout.targets(), is_better)) continue;
     Layout::Node* to = BestTarget(layout, item, places, from, MoveReason::kRacks);
@@ -99,7 +99,7 @@ void ReplaceAbsent(Layout& layout, const std::vector<BrokerId>& replaced) {
   for (Layout::Item& item : layout.items()) {
     Layout::Places places = item.places;
     for (Layout::Node*& place : places) {
-      if (!Contains(replaced, place->id)) continue;
+      if (!std::ranges::contains(replaced, place->id)) continue;
       if (auto* target = Substitute(layout, item, places, *place)) place = target;
     }
     if (places != item.places) layout.Move(item, std::move(places), MoveReason::kRepair);

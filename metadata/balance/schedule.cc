@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
 #include "base/planted.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/moves.h"
@@ -20,7 +19,8 @@ MembershipWished WishFor(const Image& image, const PlannedMove& move) {
   if (move.reason != MoveReason::kRepair || KRONIKA_PLANTED("absent-replica-removed")) return wish;
   for (const raft::ReplicaId voter : partition->members.voters) {
     const bool given_up = partition->members.ReplicaOf(voter.broker) != voter;  // lost or damaged
-    if (!given_up && Contains(move.from, voter.broker) && !Contains(move.to, voter.broker))
+    if (!given_up && std::ranges::contains(move.from, voter.broker) &&
+        !std::ranges::contains(move.to, voter.broker))
       wish.learners.push_back(voter);
   }
   return wish;
@@ -30,19 +30,20 @@ MembershipWished WishFor(const Image& image, const PlannedMove& move) {
 bool GoesOn(const ControllerView& view, const PlannedMove& move) {
   const GroupMembers* members = view.image.FindMembers(move.group);
   if (!members || !members->wish) return false;
-  const auto is_live = [&](BrokerId id) { return Contains(view.live, id); };
+  const auto is_live = [&](BrokerId id) { return std::ranges::contains(view.live, id); };
   const auto live_voters =
       static_cast<std::size_t>(std::ranges::count_if(BrokersOf(members->voters), is_live));
   return 2 * live_voters > members->voters.size() &&
          std::ranges::all_of(members->wish->voters, [&](raft::ReplicaId voter) {
-           return is_live(voter.broker) || Contains(members->voters, voter);
+           return is_live(voter.broker) || std::ranges::contains(members->voters, voter);
          });
 }
 
 bool MeetsLargeCopy(const std::vector<const PlannedMove*>& running, const PlannedMove& move) {
   constexpr std::uint64_t kSideBySideBytesMax = std::uint64_t{16} << 20;
   const auto copies_to = [](const PlannedMove& each, BrokerId id) {
-    return each.bytes > 0 && Contains(each.to, id) && !Contains(each.from, id);
+    return each.bytes > 0 && std::ranges::contains(each.to, id) &&
+           !std::ranges::contains(each.from, id);
   };
   return std::ranges::any_of(move.to, [&](BrokerId id) {
     std::uint64_t bytes = 0;
@@ -73,7 +74,7 @@ MoveSchedule::Fit MoveSchedule::FitOf(const Image& image, const PlannedMove& mov
     return wish && wish->reason == move.reason && !place.partition->pinned ? Fit::kNow
                                                                            : Fit::kNever;
   const auto is_barred = [&](BrokerId id) {
-    return !Contains(move.from, id) && IsCordoned(image, id);
+    return !std::ranges::contains(move.from, id) && IsCordoned(image, id);
   };
   if (std::ranges::any_of(move.to, is_barred)) return Fit::kNever;
   if (move.reason == MoveReason::kRepair) return Fit::kNow;

@@ -1,9 +1,10 @@
 // See throttled_repairs.h.
 #include "metadata/balance/throttled_repairs.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
-#include "base/contains.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/moves.h"
 #include "metadata/image/format_version.h"
@@ -47,7 +48,7 @@ void WarnOfThrottledRepairs(Layout& layout) {
     if (item.bytes == 0 || !IsUnderRepair(members)) continue;
     std::set<std::string> lines;
     for (const raft::ReplicaId to : members.wish->voters) {
-      if (Contains(members.voters, to)) continue;
+      if (std::ranges::contains(members.voters, to)) continue;
       for (const raft::ReplicaId from : members.voters) {  // any of them may lead
         if (from.broker != to.broker && sending.contains(from.broker))
           lines.insert({sending[from.broker], receiving[to.broker]});

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "base/contains.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/broker_states.h"
 
@@ -28,7 +27,7 @@ Candidates CandidatesFor(const ControllerView& view) {
                            .rack = broker.rack,
                            .live = std::ranges::find(view.live, id) != view.live.end(),
                            .drained = broker.state == BrokerState::kDrained,
-                           .unfit = Contains(view.unfit, id)});
+                           .unfit = std::ranges::contains(view.unfit, id)});
   }
   return out;
 }

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "base/contains.h"
 #include "base/text/utf8.h"
 #include "metadata/configs/share_settings.h"
 #include "metadata/configs/topic_configs.h"
@@ -76,7 +75,7 @@ Records RecordsOfGroup(const std::string& group, std::span<const ConfigValue> ow
       out.emplace_back(ConfigSet{ConfigScope::kGroup, group, name, std::nullopt});
   }
   for (const ConfigValue& config : wanted) {
-    if (!Contains(own, config))
+    if (!std::ranges::contains(own, config))
       out.emplace_back(ConfigSet{ConfigScope::kGroup, group, config.name, config.value});
   }
   return out;

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <set>
 
-#include "base/contains.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/batch_limits.h"
 #include "metadata/controller/broker_states.h"
@@ -72,7 +71,7 @@ std::vector<raft::ReplicaId> LearnersThatStay(const Image& image, const GroupMem
   }
   std::vector<raft::ReplicaId> out;
   for (const BrokerId id : brokers) {
-    if (!Contains(target, id) && image.FindBroker(id)->state != BrokerState::kLeaving)
+    if (!std::ranges::contains(target, id) && image.FindBroker(id)->state != BrokerState::kLeaving)
       out.push_back(members.ReplicaOf(id));
   }
   return out;
@@ -170,13 +169,13 @@ ReplicaPlaces PlacesOf(const GroupMembers& members) {
   if (!members.wish) return {.replicas = confirmed, .adding = {}, .removing = {}};
   ReplicaPlaces out{.replicas = BrokersOf(members.wish->voters), .adding = {}, .removing = {}};
   for (const BrokerId id : out.replicas) {
-    if (!Contains(confirmed, id)) out.adding.push_back(id);
+    if (!std::ranges::contains(confirmed, id)) out.adding.push_back(id);
   }
   std::ranges::sort(out.adding);
   std::set<BrokerId> leaving(confirmed.begin(), confirmed.end());
   for (const auto& replica : members.superseded) leaving.insert(replica.broker);
   for (const BrokerId id : leaving) {
-    if (!Contains(out.replicas, id)) out.removing.push_back(id);
+    if (!std::ranges::contains(out.replicas, id)) out.removing.push_back(id);
   }
   out.replicas.insert(out.replicas.end(), out.removing.begin(), out.removing.end());
   return out;
@@ -194,7 +193,8 @@ bool IsBalancerMove(const GroupMembers& members) {
 bool IsUnderRepair(const GroupMembers& members) {
   if (!members.wish) return false;
   const auto is_renewed = [&](raft::ReplicaId voter) {
-    return !Contains(members.voters, voter) && Contains(BrokersOf(members.voters), voter.broker);
+    return !std::ranges::contains(members.voters, voter) &&
+           std::ranges::contains(BrokersOf(members.voters), voter.broker);
   };
   return members.wish->reason == MoveReason::kRepair ||
          std::ranges::any_of(members.wish->voters, is_renewed);
@@ -210,7 +210,7 @@ std::optional<Refusal> CheckPlaces(const Image& image, const std::vector<BrokerI
                                    const std::vector<BrokerId>& current) {
   const auto code = RefusalCode::kInvalidReplicaAssignment;
   for (const BrokerId id : places) {
-    if (!Contains(current, id) && IsCordoned(image, id)) {
+    if (!std::ranges::contains(current, id) && IsCordoned(image, id)) {
       return Refuse(
           code,
           fmt::format("The manual partition assignment includes broker {}, which is cordoned ({}).",

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <tuple>
 
-#include "base/contains.h"
 #include "metadata/controller/placement.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/losses.h"
@@ -31,7 +30,7 @@ class Electorate {
     image_.brokers.ForEach([&](BrokerId id, const Broker& broker) {
       const raft::ReplicaId replica = Present(broker);
       if (!replica.valid()) return;
-      if (Contains(voters, id)) {
+      if (std::ranges::contains(voters, id)) {
         next.voters.push_back(replica);
       } else if (!HasLeft(broker)) {
         next.learners.push_back(replica);
@@ -56,7 +55,7 @@ class Electorate {
 
   bool Votes(BrokerId broker) const {
     const raft::ReplicaId replica = members_.ReplicaOf(broker);
-    return Contains(members_.voters, replica) && !Lost(replica);
+    return std::ranges::contains(members_.voters, replica) && !Lost(replica);
   }
 
   bool HasLeft(const Broker& broker) const {
@@ -69,7 +68,7 @@ class Electorate {
     if (!chooses_)
       return std::ranges::find(members_.founding, broker.id, &raft::ReplicaId::broker) !=
              members_.founding.end();
-    const bool live = Contains(view_.live, broker.id);
+    const bool live = std::ranges::contains(view_.live, broker.id);
     return live && (broker.state == BrokerState::kServing || broker.state == BrokerState::kDrained);
   }
 
@@ -80,7 +79,7 @@ class Electorate {
     if (std::ranges::any_of(wish.voters, lost) || std::ranges::any_of(wish.learners, lost))
       return true;
     return chooses_ && std::ranges::any_of(wish.voters, [this](raft::ReplicaId voter) {
-             return !Contains(members_.voters, voter) &&
+             return !std::ranges::contains(members_.voters, voter) &&
                     !Electable(*image_.FindBroker(voter.broker));
            });
   }
@@ -91,7 +90,8 @@ class Electorate {
         const bool drained = broker.state == BrokerState::kDrained;
         if (Electable(broker)) (drained ? drained_ : learners_).push_back(id);
       } else if (broker.state != BrokerState::kLeaving) {
-        const bool absent = Contains(view_.replaced, id) && !Contains(view_.live, id);
+        const bool absent =
+            std::ranges::contains(view_.replaced, id) && !std::ranges::contains(view_.live, id);
         (absent ? absent_ : staying_).push_back(id);
       } else if (!HasLeft(broker)) {
         leaving_.push_back(id);
@@ -132,8 +132,9 @@ class Electorate {
 
   // Else the group would wait for brokers that are away, and nothing could be decided until then.
   bool MostAreLive(const Replicas& voters) const {
-    const auto live = std::ranges::count_if(
-        voters, [this](raft::ReplicaId voter) { return Contains(view_.live, voter.broker); });
+    const auto live = std::ranges::count_if(voters, [this](raft::ReplicaId voter) {
+      return std::ranges::contains(view_.live, voter.broker);
+    });
     return !chooses_ || static_cast<std::size_t>(live) > voters.size() / 2;
   }
 

@@ -6,7 +6,6 @@
 
 #include "base/buffer.h"
 #include "base/check.h"
-#include "base/contains.h"
 #include "base/crc32c.h"
 #include "metadata/image/format_version.h"
 #include "proto/kafka/constants.h"
@@ -19,11 +18,11 @@ const Listener* Broker::FindListener(std::string_view name) const {
 }
 
 bool GroupMembers::Contains(raft::ReplicaId replica) const {
-  if (kronika::Contains(voters, replica) || kronika::Contains(learners, replica) ||
-      kronika::Contains(superseded, replica))
+  if (std::ranges::contains(voters, replica) || std::ranges::contains(learners, replica) ||
+      std::ranges::contains(superseded, replica))
     return true;
-  return wish &&
-         (kronika::Contains(wish->voters, replica) || kronika::Contains(wish->learners, replica));
+  return wish && (std::ranges::contains(wish->voters, replica) ||
+                  std::ranges::contains(wish->learners, replica));
 }
 
 raft::ReplicaId GroupMembers::ReplicaOf(BrokerId broker) const {

@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "base/contains.h"
-
 namespace kronika::metadata {
 namespace {
 
@@ -27,16 +25,16 @@ WishStep NextWishStep(const GroupMembers& members, const raft::NodeStatus& leade
 
   std::vector<raft::ReplicaId> incoming;
   std::ranges::copy_if(wish.voters, std::back_inserter(incoming),
-                       [&](raft::ReplicaId id) { return !Contains(fact.voters, id); });
+                       [&](raft::ReplicaId id) { return !std::ranges::contains(fact.voters, id); });
   const bool all_learn = std::ranges::all_of(
-      incoming, [&](raft::ReplicaId id) { return Contains(fact.learners, id); });
+      incoming, [&](raft::ReplicaId id) { return std::ranges::contains(fact.learners, id); });
   if (!all_learn && fact.metadata_index < LearnerStepOf(wish.metadata_index)) {
     raft::Membership step{.voters = fact.voters,
                           .outgoing = {},
                           .learners = std::move(incoming),
                           .metadata_index = LearnerStepOf(wish.metadata_index)};
     for (raft::ReplicaId id : wish.learners) {
-      if (!Contains(fact.voters, id)) step.learners.push_back(id);
+      if (!std::ranges::contains(fact.voters, id)) step.learners.push_back(id);
     }
     return {.propose = std::move(step), .done = false};
   }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/contains.h"
 #include "raft/core/membership.h"
 #include "raft/core/quorum.h"
 
@@ -81,7 +80,8 @@ void Leader::OnApplied() {
 // A leader that steps down when the joint configuration ends applies its clients' entries before.
 bool Leader::WaitsToLeave() const {
   const Log& log = state_.log;
-  return state_.membership.joint() && !Contains(state_.membership.voters, state_.self) &&
+  return state_.membership.joint() &&
+         !std::ranges::contains(state_.membership.voters, state_.self) &&
          log.applied() < log.last() && !log.ConfigIn(log.applied(), log.last());
 }
 

@@ -10,8 +10,6 @@
 #include <set>
 #include <utility>
 
-#include "base/contains.h"
-
 namespace kronika::schema::avro {
 namespace {
 
@@ -34,7 +32,7 @@ bool NamesMatch(ReaderAndWriter types) {
   const auto& [reader, writer] = types;
   if (reader.name.name == writer.name.name) return true;
   return (!writer.name.space.empty() || reader.name.space.empty()) &&
-         Contains(reader.aliases, writer.name);
+         std::ranges::contains(reader.aliases, writer.name);
 }
 
 // By the reader's name and aliases. More than one is an error.

@@ -10,7 +10,6 @@
 #include <set>
 #include <utility>
 
-#include "base/contains.h"
 #include "base/text/split.h"
 #include "schema/avro/defaults.h"
 #include "schema/avro/numbers.h"
@@ -191,8 +190,8 @@ class TypeParser {
       graph_.uses_names_early = true;
       return ParseType(*later->second.json, later->second.space);
     }
-    if (Contains(std::array<std::string_view, 5>{"record", "enum", "fixed", "array", "map"},
-                 name)) {
+    if (std::ranges::contains(
+            std::array<std::string_view, 5>{"record", "enum", "fixed", "array", "map"}, name)) {
       return Invalid(fmt::format(
           R"(the type "{0}" must be declared in an object of its own: "type": {{"type": "{0}", ...}})",
           name));
@@ -275,7 +274,8 @@ class TypeParser {
     const Place outer = place_;
     Type& type = Add(kind, &json);
     KRONIKA_TRY(ParseNames(type, space));
-    if (Contains(open_, type.name)) return Invalid("it is defined again inside itself");
+    if (std::ranges::contains(open_, type.name))
+      return Invalid("it is defined again inside itself");
     const Type* const first = visible_.emplace(type.name, &type).first->second;
     open_.push_back(type.name);
     KRONIKA_TRY(kind == Kind::kRecord ? ParseFields(type)

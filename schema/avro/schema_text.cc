@@ -9,7 +9,6 @@
 #include <span>
 #include <utility>
 
-#include "base/contains.h"
 #include "schema/avro/numbers.h"
 #include "schema/json_writer.h"
 
@@ -35,7 +34,7 @@ bool HasKnownLogicalType(const Type& type) {
   if (name == "duration") return type.size == 12;
   if (name == "big-decimal") return type.kind == Kind::kBytes;
   if (name == "date" || name == "time-millis") return type.kind == Kind::kInt;
-  if (Contains(kLogicalTypesOfLong, name)) return type.kind == Kind::kLong;
+  if (std::ranges::contains(kLogicalTypesOfLong, name)) return type.kind == Kind::kLong;
   return type.decimal.has_value();
 }
 
@@ -102,7 +101,8 @@ class SchemaPrinter {
   static std::string Spell(const FullName& name, std::string_view space, bool explicit_null) {
     constexpr std::string_view kKeywords[] = {"record", "enum", "fixed", "array", "map", "union"};
     if (name.space.empty() && !space.empty() && explicit_null) return fmt::format(".{}", name.name);
-    const bool is_keyword = PrimitiveNamed(name.name) || Contains(kKeywords, name.name);
+    const bool is_keyword =
+        PrimitiveNamed(name.name) || std::ranges::contains(kKeywords, name.name);
     return name.space == space && !is_keyword ? std::string(name.name) : name.ToString();
   }
 
@@ -157,7 +157,8 @@ class SchemaPrinter {
   Properties PropertiesOf(const Json& source, AttributeNames reserved) const {
     Properties properties;
     for (const JsonMember& member : source.members()) {
-      if (!Contains(reserved, std::string_view(member.name))) properties.push_back(&member);
+      if (!std::ranges::contains(reserved, std::string_view(member.name)))
+        properties.push_back(&member);
     }
     if (sort_) std::ranges::sort(properties, {}, &JsonMember::name);
     return properties;

@@ -3,10 +3,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
-#include "base/contains.h"
 #include "schema/json_writer.h"
 
 namespace kronika::schema::avro {
@@ -51,7 +51,7 @@ std::vector<const TypeGraph*> TypeGraph::AllReferences() const {
   std::vector<const TypeGraph*> all;
   const auto add_references_of = [&](const TypeGraph& graph) {
     for (const auto& reference : graph.references) {
-      if (!Contains(all, reference.get())) all.push_back(reference.get());
+      if (!std::ranges::contains(all, reference.get())) all.push_back(reference.get());
     }
   };
   add_references_of(*this);

@@ -8,8 +8,6 @@
 #include <charconv>
 #include <vector>
 
-#include "base/contains.h"
-
 namespace kronika::schema::json {
 namespace {
 
@@ -137,9 +135,9 @@ Status RefResolver::Index(const Json& json, Resource& outer) {
     if (!anchor.empty()) resource->anchors.emplace(anchor, &json);
   }
   for (const auto& [keyword, value] : json.members()) {
-    if (Contains(kMapKeywords, keyword)) {
+    if (std::ranges::contains(kMapKeywords, keyword)) {
       for (const JsonMember& member : value.members()) KRONIKA_TRY(Index(member.value, *resource));
-    } else if (!Contains(kDataKeywords, keyword)) {
+    } else if (!std::ranges::contains(kDataKeywords, keyword)) {
       KRONIKA_TRY(Index(value, *resource));
     }
   }

@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "base/contains.h"
-
 namespace kronika::schema::json {
 namespace {
 
@@ -89,7 +87,7 @@ ValueSet ValueSet::Item(std::size_t index) const {
 
 bool ValueSet::Has(const Node* node) const {
   workspace_->budget.Spend(1 + nodes_.size() / 64);
-  return Contains(nodes_, node);
+  return std::ranges::contains(nodes_, node);
 }
 
 Range ValueSet::RangeOf(Range Assertions::* keyword) const {

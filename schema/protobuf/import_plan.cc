@@ -10,7 +10,6 @@
 #include <set>
 
 #include "base/check.h"
-#include "base/contains.h"
 #include "base/text/utf8.h"
 #include "schema/protobuf/builtin_files.h"
 #include "schema/schema.h"
@@ -56,7 +55,7 @@ ImportPlan::ImportPlan(ReferencedFile referenced, std::size_t root_bytes)
 
 Status ImportPlan::Add(const std::string& path) {
   if (files_.contains(path)) return {};
-  if (Contains(importers_, path)) return BadImport(path, "imports itself");
+  if (std::ranges::contains(importers_, path)) return BadImport(path, "imports itself");
   if (importers_.size() > kDepthMax)
     return BadImport(path, fmt::format("is more than {} imports away", kDepthMax));
   File file = Find(path);

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
 #include "client/admin/admin.h"
 #include "client/admin/configs.h"
 #include "client/admin/data_dirs.h"
@@ -142,7 +141,7 @@ Status CheckNoneIsHidden(Cluster& cluster, const Survey& survey) {
     for (const client::DataDir& dir : dirs) {
       for (const auto& [partition, bytes] : dir.replicas) {
         const auto& [topic, number] = partition;
-        if (!survey.contents.Has({topic, 0}) && !Contains(kInternalTopics, topic))
+        if (!survey.contents.Has({topic, 0}) && !std::ranges::contains(kInternalTopics, topic))
           unseen.insert(topic);
       }
     }

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
 #include "proto/kafka/list_offsets.h"
 #include "proto/kafka/metadata.h"
 #include "proto/kafka/offset_for_leader_epoch.h"
@@ -123,7 +122,7 @@ Result<SourceConnection::Described> SourceConnection::Describe(
     candidates.push_back(std::move(address));
   }
   for (const auto& [id, address] : brokers_) {
-    if (!Contains(candidates, address)) candidates.push_back(address);
+    if (!std::ranges::contains(candidates, address)) candidates.push_back(address);
   }
   if (connection_ && client::Now() - connected_at_ > kSourceMetadataBrokerTime) ++candidate_;
   const client::Moment deadline = client::Now() + kSourceLookupTimeout;

@@ -1,9 +1,10 @@
 // See source_profile.h.
 #include "services/mirror/source_profile.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
-#include "base/contains.h"
 #include "base/text/split.h"
 #include "cmd/cli/client_properties.h"
 
@@ -20,7 +21,7 @@ Status CheckProfileAddresses(std::string servers, const std::vector<HostPort>& w
     if (auto address = HostPort::Parse(each)) allowed.push_back(std::move(*address));
   }
   for (const HostPort& address : wanted) {
-    if (Contains(allowed, address)) continue;
+    if (std::ranges::contains(allowed, address)) continue;
     return Fail(ErrorCode::kInvalidArgument,
                 fmt::format("{} is not in bootstrap.servers of the source profile {}; use an "
                             "address from there, or add this one",

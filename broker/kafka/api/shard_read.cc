@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/contains.h"
 #include "broker/kafka/request/lookup.h"
 
 namespace kronika::broker {
@@ -15,7 +14,7 @@ BrokerId FindNearer(const Partition& led, const PartitionStatus& status, std::in
                     const std::vector<BrokerId>& nearer) {
   if (offset < status.log_start_offset || offset > status.high_watermark) return kNoBroker;
   for (const BrokerId replica : led.LevelReplicas()) {
-    if (Contains(nearer, replica)) return replica;
+    if (std::ranges::contains(nearer, replica)) return replica;
   }
   return kNoBroker;
 }

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <google/protobuf/io/coded_stream.h>
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cmath>
@@ -12,7 +13,6 @@
 #include <set>
 #include <utility>
 
-#include "base/contains.h"
 #include "base/text/utf8.h"
 #include "wal/compression.h"
 
@@ -84,8 +84,8 @@ std::string LabelNameOf(std::string_view key) {
     if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
     if ((c < 'a' || c > 'z') && (c < '0' || c > '9')) c = '_';
   }
-  const bool usable =
-      !name.empty() && name[0] >= 'a' && !Contains(kReservedLabels, std::string_view(name));
+  const bool usable = !name.empty() && name[0] >= 'a' &&
+                      !std::ranges::contains(kReservedLabels, std::string_view(name));
   return usable ? name : "attribute_" + name;
 }
 

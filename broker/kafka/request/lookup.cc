@@ -1,7 +1,8 @@
 // Topics, replicas and leaders; see lookup.h.
 #include "broker/kafka/request/lookup.h"
 
-#include "base/contains.h"
+#include <algorithm>
+
 #include "metadata/controller/moves.h"
 #include "metadata/image/format_version.h"
 
@@ -13,14 +14,15 @@ namespace {
 std::vector<BrokerId> ReplicasInBalancerMove(const metadata::GroupMembers& members,
                                              const PartitionLeadership& led) {
   const auto rank = [&](const std::vector<BrokerId>& brokers) {
-    return std::pair(
-        Contains(brokers, led.leader),
-        std::ranges::count_if(brokers, [&](BrokerId id) { return Contains(led.in_sync, id); }));
+    return std::pair(std::ranges::contains(brokers, led.leader),
+                     std::ranges::count_if(brokers, [&](BrokerId id) {
+                       return std::ranges::contains(led.in_sync, id);
+                     }));
   };
   std::vector<BrokerId> out = metadata::BrokersOf(members.voters);
   if (members.wish)
     out = std::ranges::max(out, metadata::BrokersOf(members.wish->voters), {}, rank);
-  if (led.leader != kNoBroker && !Contains(out, led.leader)) out.push_back(led.leader);
+  if (led.leader != kNoBroker && !std::ranges::contains(out, led.leader)) out.push_back(led.leader);
   return out;
 }
 
@@ -57,7 +59,7 @@ DescribedPartition DescribePartition(const Services& services, const metadata::I
     if (!IsLive(services, replica)) out.offline.push_back(replica.value);
   }
   for (const BrokerId broker : led.in_sync) {
-    if (!unlisted || Contains(replicas, broker)) out.in_sync.push_back(broker.value);
+    if (!unlisted || std::ranges::contains(replicas, broker)) out.in_sync.push_back(broker.value);
   }
   return out;
 }

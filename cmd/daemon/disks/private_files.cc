@@ -4,9 +4,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <vector>
 
-#include "base/contains.h"
 #include "cmd/cli/terminal/output.h"
 
 namespace kronika::cmd {
@@ -44,7 +44,7 @@ bool IsLinkEntry(const std::filesystem::directory_entry& entry) {
 }
 
 bool IsBrokersEntry(const std::filesystem::directory_entry& entry) {
-  return Contains(kBrokersEntries, entry.path().filename().string());
+  return std::ranges::contains(kBrokersEntries, entry.path().filename().string());
 }
 
 void TightenContents(const std::filesystem::path& folder) {

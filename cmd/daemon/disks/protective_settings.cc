@@ -9,7 +9,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/contains.h"
 #include "base/disk/read_file.h"
 #include "base/text/split.h"
 #include "cmd/daemon/disks/dir_access.h"
@@ -71,7 +70,7 @@ ProtectiveSettings::ProtectiveSettings(const config::Options& options, const std
   if (text) {
     const auto lines = SplitAt(*text, '\n');
     for (const auto& [name, value] : values_) {
-      if (Contains(lines, ProtectiveLine(name, value))) added_.erase(name);
+      if (std::ranges::contains(lines, ProtectiveLine(name, value))) added_.erase(name);
     }
   } else if (text.error().code != ErrorCode::kNotFound) {
     unreadable_.push_back(text.error());

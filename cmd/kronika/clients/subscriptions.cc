@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <set>
 
 #include "client/admin/configs.h"
@@ -66,7 +67,7 @@ int SetSubscription(const Arguments& arguments, client::Cluster& cluster, Format
   const bool dry_run = arguments.Has("--dry-run");
   // Only for the message, so a caller who may not list them can still set one.
   const auto names = client::ListSubscriptions(cluster);
-  const bool replaces = names && Contains(*names, name);
+  const bool replaces = names && std::ranges::contains(*names, name);
   const Status set =
       client::AlterConfigs(cluster, client::ConfigOwner::Subscription(name),
                            {{"metrics", metrics},
@@ -87,7 +88,7 @@ int DeleteSubscription(const Arguments& arguments, client::Cluster& cluster, For
   const auto owner = client::ConfigOwner::Subscription(arguments.Text("NAME"));
   const auto names = client::ListSubscriptions(cluster);
   if (!names) return OperationError(names.error());
-  if (!Contains(*names, owner.name)) {
+  if (!std::ranges::contains(*names, owner.name)) {
     return OperationError({ErrorCode::kNotFound,
                            "it does not exist; see `kronika client subscriptions`", owner.Name()});
   }

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <map>
 
-#include "base/contains.h"
 #include "base/plural.h"
 #include "broker/scrub/messages.h"
 #include "cmd/cli/client_arguments.h"
@@ -74,7 +73,7 @@ Result<CheckState> StateOf(const Result<api::ReplicaCheck>& check, const HostPor
   for (const api::BrokerCheck& each : check->brokers) AddBrokerCheck(each, state);
   // A finding of an unknown kind might be a corruption.
   for (const auto& [kind, count] : state.counts) {
-    if (kind != "unreached" && !Contains(kFindingKinds, kind))
+    if (kind != "unreached" && !std::ranges::contains(kFindingKinds, kind))
       return BadReport("has the unknown finding '" + kind + "'", admin);
   }
   return state;

@@ -10,7 +10,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/contains.h"
 #include "base/plural.h"
 #include "client/admin/configs.h"
 #include "client/admin/features.h"
@@ -85,7 +84,7 @@ Status RequireAllListed(const DirSource& source, const DataDirs& dirs) {
   KRONIKA_ASSIGN(const auto info, source.cluster.Describe(std::nullopt));
   for (const auto& topic : info.topics) {
     for (const auto& each : topic.partitions) {
-      if (!Contains(each.replicas, source.broker) ||
+      if (!std::ranges::contains(each.replicas, source.broker) ||
           client::FindCurrentDir(dirs, {topic.name, each.index}))
         continue;
       return Fail(ErrorCode::kUnavailable,

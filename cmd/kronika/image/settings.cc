@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "base/contains.h"
 #include "config/parts.h"
 
 namespace kronika::cmd::container {
@@ -104,7 +103,7 @@ std::string Settings::OriginOf(const std::string& property) const {
 
 void Settings::Refuse(const std::string& property, std::string_view why) {
   std::string problem = fmt::format("{}: {}", OriginOf(property), why);
-  if (!Contains(problems, problem)) problems.push_back(std::move(problem));
+  if (!std::ranges::contains(problems, problem)) problems.push_back(std::move(problem));
 }
 
 std::vector<KafkaListener> Settings::Listeners(const std::string& property) const {
@@ -120,7 +119,7 @@ std::vector<KafkaListener> Settings::Listeners(const std::string& property) cons
                    .host = std::string(entry.substr(scheme + 3, colon - scheme - 3)),
                    .port = std::string(entry.substr(colon + 1)),
                    .protocol = ProtocolInMap(map, name),
-                   .for_controllers = Contains(config::PartsOf(controllers), name)});
+                   .for_controllers = std::ranges::contains(config::PartsOf(controllers), name)});
   }
   return out;
 }

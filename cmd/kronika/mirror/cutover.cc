@@ -32,7 +32,7 @@ std::vector<const broker::MirrorTopicReport*> AffectedTopics(const Invocation& c
   const auto& names = call.arguments.List("--topic");
   std::vector<const broker::MirrorTopicReport*> out;
   for (const auto& topic : link.topics) {
-    if (names.empty() || Contains(names, topic.name)) out.push_back(&topic);
+    if (names.empty() || std::ranges::contains(names, topic.name)) out.push_back(&topic);
   }
   return out;
 }

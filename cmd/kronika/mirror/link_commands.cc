@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/contains.h"
 #include "base/plural.h"
 #include "base/text/name_list.h"
 #include "cmd/cli/terminal/printable.h"
@@ -173,7 +172,7 @@ Result<int> DeleteLink(const Invocation& call) {
   if (report.links.empty()) return PrintLinkChange(call, false, "does not exist");
   if (!call.arguments.Has("--force")) {
     KRONIKA_ASSIGN(const auto site, call.admin.InspectIfKnown(mirror::inspect::SiteRequest{}));
-    if (site && Contains(site->switched_links, call.name))
+    if (site && std::ranges::contains(site->switched_links, call.name))
       return Fail(ErrorCode::kInvalidArgument,
                   "an interrupted switch still has to reverse this link; repeat `kronika mirror "
                   "switch`, or add --force if the old source is lost");

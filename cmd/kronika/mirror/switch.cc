@@ -10,7 +10,6 @@
 
 #include <algorithm>
 
-#include "base/contains.h"
 #include "base/plural.h"
 #include "base/rng.h"
 #include "base/text/name_list.h"
@@ -45,7 +44,7 @@ struct SwitchOutcome {
 
   void Note(const std::vector<std::string>& lines, const std::string& prefix = "") {
     for (const std::string& line : lines) {
-      if (!Contains(notes, prefix + line)) notes.push_back(prefix + line);
+      if (!std::ranges::contains(notes, prefix + line)) notes.push_back(prefix + line);
     }
   }
 };
@@ -219,7 +218,8 @@ class PlannedSwitch {
 
   void NoteSuspectListener() {
     for (const auto& [name, address] : target_.listeners) {
-      if (!Contains(old_.link_back.bootstrap, address) || !Contains(state_.listeners, name))
+      if (!std::ranges::contains(old_.link_back.bootstrap, address) ||
+          !std::ranges::contains(state_.listeners, name))
         continue;
       out_.Note(
           {fmt::format("--source is the standby's listener {}; if the applications use it too, "

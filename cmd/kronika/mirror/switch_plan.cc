@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <set>
 
-#include "base/contains.h"
 #include "base/text/name_list.h"
 #include "cmd/kronika/mirror/report_view.h"
 
@@ -65,7 +64,7 @@ Result<std::vector<std::string>> ChooseListeners(const mirror::inspect::Site& so
   std::set<std::string> of_link;
   for (const auto& [name, address] : source.listeners) {
     all.insert(name);
-    if (Contains(link.source_addresses, address)) of_link.insert(name);
+    if (std::ranges::contains(link.source_addresses, address)) of_link.insert(name);
   }
   if (of_link.empty() && wanted.empty())
     return RefuseSwitch(
@@ -79,7 +78,7 @@ Result<std::vector<std::string>> ChooseListeners(const mirror::inspect::Site& so
       return RefuseSwitch(fmt::format("listener {} cannot be closed: the link uses it", name));
   }
   std::erase_if(all, [&](const std::string& name) {
-    return wanted.empty() ? of_link.contains(name) : !Contains(wanted, name);
+    return wanted.empty() ? of_link.contains(name) : !std::ranges::contains(wanted, name);
   });
   if (!all.empty()) return std::vector(all.begin(), all.end());
   return RefuseSwitch(fmt::format(

@@ -3,6 +3,8 @@
 // Main thread.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/plural.h"
 #include "base/text/split.h"
 #include "client/registry/registry_changes.h"
@@ -35,7 +37,8 @@ int SchemaSetting(const Arguments& arguments, const RegistryClient& registry, Fo
                        "this option requires a subject, and cannot be combined with --set",
                        "--reset"});
   if (const std::string& value = arguments.Text("--set");
-      arguments.Has("--set") && !Contains(SplitAt(kKind.values, '|'), config::InCapitals(value)))
+      arguments.Has("--set") &&
+      !std::ranges::contains(SplitAt(kKind.values, '|'), config::InCapitals(value)))
     return UsageError({ErrorCode::kInvalidArgument,
                        fmt::format("'{}' is not one of {}", value, kKind.values), "--set"});
   client::SettingChange change{.setting = kKind.setting,

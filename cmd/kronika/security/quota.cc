@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cmath>
 
 #include "client/admin/quotas.h"
@@ -130,7 +131,7 @@ int DeleteQuotas(const Arguments& arguments, Cluster& cluster, Format format) {
   auto quotas = client::DescribeQuotas(cluster, {.names = *entity, .strict = true});
   if (!quotas) return OperationError(quotas.error());
   std::erase_if(*quotas, [&](const auto& quota) {
-    return !names.empty() && !Contains(names, std::string(NameOf(quota.first.type)));
+    return !names.empty() && !std::ranges::contains(names, std::string(NameOf(quota.first.type)));
   });
   if (quotas->empty()) {
     return OperationError({ErrorCode::kNotFound, "no such quota is set; see `kronika quota list`",

@@ -5,7 +5,6 @@
 #include <optional>
 #include <tuple>
 
-#include "base/contains.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/controller/moves.h"
@@ -48,14 +47,16 @@ class Departures {
 
   // A replica there is not to stay, or does not come to be.
   bool Unwanted(const GroupMembers& members, BrokerId broker) const {
-    if (Contains(leaving_, broker)) return true;
-    return Contains(view_.away, broker) && !Contains(BrokersOf(members.voters), broker);
+    if (std::ranges::contains(leaving_, broker)) return true;
+    return std::ranges::contains(view_.away, broker) &&
+           !std::ranges::contains(BrokersOf(members.voters), broker);
   }
 
   bool LearnerLeaves(const GroupMembers& members) const {
-    return std::ranges::any_of(
-        members.wish ? members.wish->learners : members.learners,
-        [this](raft::ReplicaId learner) { return Contains(leaving_, learner.broker); });
+    return std::ranges::any_of(members.wish ? members.wish->learners : members.learners,
+                               [this](raft::ReplicaId learner) {
+                                 return std::ranges::contains(leaving_, learner.broker);
+                               });
   }
 
   // The partitions that have a replica on a leaving broker: on their way, or waiting for one.
@@ -69,8 +70,9 @@ class Departures {
         if (LearnerLeaves(members) ||
             std::ranges::any_of(wished, [&](BrokerId id) { return Unwanted(members, id); })) {
           waiting_.push_back(partition.get());
-        } else if (std::ranges::all_of(wished,
-                                       [&](BrokerId id) { return Contains(view_.live, id); })) {
+        } else if (std::ranges::all_of(wished, [&](BrokerId id) {
+                     return std::ranges::contains(view_.live, id);
+                   })) {
           ++copying_;
         }
       }
@@ -123,7 +125,7 @@ class Departures {
 bool MayTakeOver(const Image& image, std::vector<BrokerId> places, BrokerId leaves,
                  BrokerId successor) {
   const Broker* broker = image.FindBroker(successor);
-  if (!broker || !TakesReplicas(*broker) || Contains(places, successor)) return false;
+  if (!broker || !TakesReplicas(*broker) || std::ranges::contains(places, successor)) return false;
   if (IsCordoned(image, successor)) return false;
   std::ranges::replace(places, leaves, successor);
   return broker->state != BrokerState::kDrained || MostStayOn(image, places);

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/contains.h"
 #include "base/text/parse_number.h"
 #include "metadata/configs/schemas_topic.h"
 #include "metadata/configs/topic_configs.h"
@@ -105,7 +104,8 @@ ConfigMap AdaptValues(const std::string& topic, const ConfigMap& configs, Differ
 
 void InheritDefaults(const ConfigMap& defaults, StoredTopic& topic) {
   for (const auto& [name, value] : defaults) {
-    const bool carried = Contains(kKeepingConfigs, name) || Contains(kOtherCarriedConfigs, name);
+    const bool carried = std::ranges::contains(kKeepingConfigs, name) ||
+                         std::ranges::contains(kOtherCarriedConfigs, name);
     if (carried && !topic.configs.contains(name)) topic.inherited[name] = value;
   }
   InheritTimestampDifference(defaults, topic);
@@ -134,8 +134,8 @@ Result<ConfigMap> TopicDefaultsAmong(const ConfigMap& broker_configs) {
 }
 
 bool IsEssentialDefault(std::string_view name, std::string_view value) {
-  return Contains(kKeepingConfigs, name) ||
-         (Contains(kOtherCarriedConfigs, name) &&
+  return std::ranges::contains(kKeepingConfigs, name) ||
+         (std::ranges::contains(kOtherCarriedConfigs, name) &&
           metadata::FindTopicConfig(name)->default_value != value);
 }
 

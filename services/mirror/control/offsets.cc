@@ -1,9 +1,9 @@
 // See offsets.h.
 #include "services/mirror/control/offsets.h"
 
+#include <algorithm>
 #include <set>
 
-#include "base/contains.h"
 #include "base/plural.h"
 #include "base/text/name_list.h"
 #include "broker/model/mirrored_commit.h"
@@ -349,7 +349,7 @@ Result<std::int64_t> WriteGroupOffsets(Session& session, const GroupOffsets& gro
     }
   }
   const std::string note = NoteOfGroupsInUse(in_use);
-  if (!in_use.empty() && !Contains(session.notes, note)) session.notes.push_back(note);
+  if (!in_use.empty() && !std::ranges::contains(session.notes, note)) session.notes.push_back(note);
   if (!all) return std::unexpected(all.error());
   return std::ssize(groups) - std::ssize(in_use);
 }

@@ -13,7 +13,6 @@
 #include <optional>
 #include <vector>
 
-#include "base/contains.h"
 #include "broker/model/store_keys.h"
 #include "broker/rpc/operations.h"
 #include "proto/kafka/produce.h"
@@ -207,11 +206,11 @@ bool SendBehindRefusal(SimCluster& cluster, SimBroker& victim) {
       static_cast<std::int64_t>((1ULL << 50) + cluster.rng().Below(1ULL << 40));
   if (!DeleteShardedTopic(cluster, victim)) return false;
   const auto first = ProduceToAll(cluster, client, victim.id(), producer_id, 0);
-  if (!Contains(first, kafka::KafkaError::kUnknownTopicOrPartition) ||
+  if (!std::ranges::contains(first, kafka::KafkaError::kUnknownTopicOrPartition) ||
       PrepareTopic(cluster, victim).empty())
     return false;
-  if (Contains(ProduceToAll(cluster, client, victim.id(), producer_id, 1),
-               kafka::KafkaError::kNone))
+  if (std::ranges::contains(ProduceToAll(cluster, client, victim.id(), producer_id, 1),
+                            kafka::KafkaError::kNone))
     cluster.Violation(
         fmt::format("broker {} took a batch behind one that it had refused", victim.id().value));
   return true;

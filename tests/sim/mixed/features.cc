@@ -7,8 +7,6 @@
 #include <optional>
 #include <string_view>
 
-#include "base/contains.h"
-
 namespace kronika::sim {
 
 namespace {
@@ -91,7 +89,8 @@ Features::Features(std::uint64_t seed) : scenario_{.seed = seed} {
     drawn_.reset(std::to_underlying(Feature::kSwitches));
   if (seed % 3 == 0 || seed == 7 || seed == 32 || seed == 41)
     drawn_.reset(std::to_underlying(Feature::kSeveralDisks));
-  if (seed % 3 == 0 || Contains(std::array<std::uint64_t, 7>{4, 5, 7, 16, 32, 41, 50}, seed))
+  if (seed % 3 == 0 ||
+      std::ranges::contains(std::array<std::uint64_t, 7>{4, 5, 7, 16, 32, 41, 50}, seed))
     drawn_.reset(std::to_underlying(Feature::kProtection));
   scenario_.has_several_disks = Has(Feature::kSeveralDisks);
 }

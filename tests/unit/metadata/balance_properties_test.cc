@@ -2,9 +2,9 @@
 // measure is worked out here anew, from nothing but the places of the replicas.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 
-#include "base/contains.h"
 #include "base/rng.h"
 #include "metadata/controller/placement.h"
 #include "tests/unit/metadata/balance_world.h"
@@ -86,7 +86,7 @@ void CheckRoom(const BalanceWorld& world, const BalancePlan& plan) {
   for (const auto* moves : {&plan.under_way, &plan.moves}) {
     for (const PlannedMove& move : *moves) {
       for (const BrokerId id : move.to) {
-        if (Contains(move.from, id)) continue;
+        if (std::ranges::contains(move.from, id)) continue;
         DiskUse& disk = disks.at(id);
         disk.used_bytes += world.BytesOf(move.group);
         const bool urgent = move.reason == MoveReason::kRepair || moves == &plan.under_way;
@@ -105,7 +105,8 @@ void CheckMoves(const BalanceWorld& world, const BalancePlan& plan) {
   Measure last = MeasureOf(world, assignment);
   for (const PlannedMove& move : plan.moves) {
     ASSERT_EQ(std::exchange(assignment[move.group], move.to), move.from);
-    ASSERT_TRUE(move.reason == MoveReason::kRepair || !Contains(plan.pinned, move.group));
+    ASSERT_TRUE(move.reason == MoveReason::kRepair ||
+                !std::ranges::contains(plan.pinned, move.group));
     if (move.with_next) continue;
     const Measure next = MeasureOf(world, assignment);
     ASSERT_LT(next, last) << NameOf(move.reason);
