@@ -1,8 +1,8 @@
-// Loop: time, order and background work of one worker. Real: asio_loop; in tests and the simulator:
-// sim_loop.
+// Loop: the time, order and background work of one thread: the main loop, a shard or a network
+// loop. The real one is runtime/asio_loop.h; tests and the simulator have fake/sim_loop.h.
 //
-// 1. Everything that a worker owns is touched only from its loop. Post() is the one call that any
-//    thread may make.
+// 1. What belongs to a loop is touched only from that loop, which CheckOnLoop() asserts. Post() is
+//    the one call that any thread may make.
 // 2. Now() is constant within a turn; thunks posted from one thread run in the order they were
 //    posted.
 // 3. Nothing run on a loop blocks. Work that may goes to Background(); its `done` runs on the
@@ -52,6 +52,9 @@ class Loop {
   virtual void NameTurn(std::string_view what) = 0;
   // After Now(), and at most `period` later. The real loop counts all periods from its start.
   virtual Instant EndOfPeriod(Duration period) const = 0;
+  // Whether the caller may use what belongs to this loop: it runs on it, or the loop does not run,
+  // as before its start and after its end. Any thread may ask.
+  virtual bool IsCurrent() const = 0;
 
   TimerId RunAfter(Duration delay, Thunk thunk, Origin origin = Origin::current()) {
     return RunAt(Now() + delay, std::move(thunk), origin);
@@ -62,5 +65,8 @@ class Loop {
     return RunAt(EndOfPeriod(period), std::move(thunk), origin);
   }
 };
+
+// In a test build, ends the process unless `loop.IsCurrent()`. In a release it does nothing.
+void CheckOnLoop(const Loop& loop, Origin origin = Origin::current());
 
 }  // namespace kronika

@@ -40,6 +40,7 @@ class Scope final : public Loop, private Lifetime {
   void Background(Thunk work, Thunk done, Origin origin = Origin::current()) override;
   void NameTurn(std::string_view what) override { loop_.NameTurn(what); }
   Instant EndOfPeriod(Duration period) const override { return loop_.EndOfPeriod(period); }
+  bool IsCurrent() const override { return loop_.IsCurrent(); }
 
  private:
   Loop& loop_;

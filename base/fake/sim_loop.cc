@@ -49,7 +49,11 @@ void SimScheduler::RunFirst() {
   digest_ = (digest_ ^ digest_ >> 29 ^ loop->id_) * 0xbf58476d1ce4e5b9ULL;
   // The thunk may destroy its loop; nothing of it is touched afterwards.
   Thunk thunk = std::move(node.mapped().thunk);
+  loop->has_run_ = true;
+  const Running outer = std::exchange(running_, {loop->id_, loop->options_.process});
   thunk();
+  thunk = nullptr;
+  running_ = outer;
 }
 
 bool SimScheduler::Step() {
@@ -84,6 +88,7 @@ bool SimScheduler::RunUntilTrue(const std::function<bool()>& condition, Duration
 SimLoop::SimLoop(SimScheduler& scheduler, SimLoopOptions options)
     : scheduler_(scheduler), options_(options), id_(++scheduler.loops_made_) {
   ++scheduler_.loops_alive_;
+  if (options_.process == 0) options_.process = id_;
 }
 
 SimLoop::~SimLoop() {
@@ -123,6 +128,11 @@ void SimLoop::Background(Thunk work, Thunk done, Origin) {
     work();
     Post(std::move(done));
   });
+}
+
+bool SimLoop::IsCurrent() const {
+  const auto [loop, process] = scheduler_.running_;
+  return loop == id_ || process != options_.process || !has_run_ || killed_;
 }
 
 void SimLoop::Resume() {

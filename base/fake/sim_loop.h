@@ -9,6 +9,8 @@
 //    order.
 // 3. A killed loop drops all its thunks and every later one. Its successor is a new SimLoop.
 // 4. The same seed and the same calls give the same order of events, and so the same Digest().
+// 5. Loops of one process stand for its threads, and must not use each other's objects. Any other
+//    caller is a test, a checker or a simulated network, which may.
 #pragma once
 
 #include <cstddef>
@@ -69,6 +71,11 @@ class SimScheduler {
   Queue queue_;
   Instant now_;
   std::uint64_t last_sequence_ = 0;
+  // Whose event runs, if any. They are ids, since the event may destroy its loop.
+  struct Running {
+    std::uint32_t loop = 0;
+    std::uint32_t process = 0;
+  } running_;
   std::uint32_t loops_made_ = 0;
   std::uint32_t loops_alive_ = 0;
   std::uint64_t events_run_ = 0;
@@ -80,6 +87,8 @@ struct SimLoopOptions {
   std::int64_t wall_clock_offset_ms = 0;  // how wrong this broker's wall clock is
   // Background work begins at a random time within this span.
   Duration background_delay_max = std::chrono::milliseconds(2);
+  // The id() of the first loop of its process; 0 if this is the first.
+  std::uint32_t process = 0;
 };
 
 class SimLoop final : public Loop {
@@ -98,6 +107,7 @@ class SimLoop final : public Loop {
   void NameTurn(std::string_view) override {}
   // Each timer keeps the phase that it began with, so that seeds try more orders than a real loop.
   Instant EndOfPeriod(Duration period) const override { return Now() + period; }
+  bool IsCurrent() const override;
 
   void Pause() { paused_ = true; }
   void Resume();
@@ -115,6 +125,7 @@ class SimLoop final : public Loop {
   SimScheduler::Queue held_;                // became due while this loop was paused
   std::map<std::uint64_t, Instant> times_;  // sequence -> time, of everything queued or held
   std::uint32_t id_ = 0;
+  bool has_run_ = false;
   bool paused_ = false;
   bool killed_ = false;
 };

@@ -10,6 +10,7 @@
 #include <deque>
 #include <mutex>
 #include <optional>
+#include <thread>
 #include <utility>
 
 #include "base/runtime/timer_heap.h"
@@ -145,6 +146,7 @@ struct AsioLoop::Impl {
   std::optional<Instant> now;  // while a turn is timed
   TurnMeter turns{ThreadCpuTime};
   std::atomic<bool> stopped = false;
+  std::atomic<std::thread::id> runner;  // the thread that is in RunUntil(), if any
 
   std::mutex mutex;  // guards the next two
   std::deque<Task> posted;
@@ -215,6 +217,12 @@ Instant AsioLoop::EndOfPeriod(Duration period) const {
   return {(Now().since_start / period + 1) * period};
 }
 
+// Relaxed, so that the check orders nothing, and hides no race from ThreadSanitizer.
+bool AsioLoop::IsCurrent() const {
+  const std::thread::id runner = impl_->runner.load(std::memory_order_relaxed);
+  return runner == std::this_thread::get_id() || runner == std::thread::id();
+}
+
 void AsioLoop::Run() {
   RunUntil([] { return false; }, Duration::max());
 }
@@ -230,6 +238,7 @@ bool AsioLoop::RunUntil(const std::function<bool()>& condition, Duration limit) 
   const Clock::time_point begin = Clock::now();
   const bool endless = limit > Clock::time_point::max() - begin;
   const auto end = endless ? Clock::time_point::max() : begin + limit;
+  const auto outer = impl_->runner.exchange(std::this_thread::get_id(), std::memory_order_relaxed);
   bool holds = condition();
   while (!holds && !impl_->stopped && (endless || Clock::now() < end)) {
     impl_->now.reset();
@@ -243,6 +252,7 @@ bool AsioLoop::RunUntil(const std::function<bool()>& condition, Duration limit) 
   }
   // A Stop() from another thread counts even if it came before this call; it is used up here.
   if (impl_->stopped.exchange(false)) impl_->context.restart();
+  impl_->runner.store(outer, std::memory_order_relaxed);
   return holds;
 }
 

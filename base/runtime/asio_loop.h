@@ -1,4 +1,4 @@
-// AsioLoop: the Loop of a real worker, over a Boost.Asio io_context on epoll.
+// AsioLoop: the real Loop, over a Boost.Asio io_context on epoll.
 //
 // Run() makes the calling thread the loop's thread. Post() and Stop() may be called by any thread.
 // 1. A turn is one thunk or one Asio handler. The loop cannot see a handler begin: that turn is
@@ -47,6 +47,7 @@ class AsioLoop final : public Loop {
   void Background(Thunk work, Thunk done, Origin origin = Origin::current()) override;
   void NameTurn(std::string_view what) override;
   Instant EndOfPeriod(Duration period) const override;
+  bool IsCurrent() const override;
 
   // Runs until Stop(), also when there is nothing to do; a Stop() that came before counts. May be
   // run again.
