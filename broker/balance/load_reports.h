@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/scope.h"
-#include "broker/balance/shard_load.h"
+#include "broker/balance/shard/shard_load.h"
 #include "broker/model/sharded.h"
 #include "broker/partition/disk_reserve.h"
 #include "metadata/balance/plan.h"

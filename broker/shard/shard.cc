@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/steps.h"
-#include "broker/balance/copy_rates.h"
+#include "broker/balance/shard/copy_rates.h"
 #include "broker/coordinator/share/shard_shares.h"
 #include "broker/partition/schemas/schema_counters.h"
 #include "broker/replicas/replay/backlog_replay.h"

@@ -139,6 +139,11 @@ def order(name, target):
     return None
 
 
+def feature_of(path):
+    """The folder of `path`. A feature's two halves count as one, since each sends messages to the other."""
+    return re.sub(r"^(broker/.+)/shard$", r"\1", path.rpartition("/")[0])
+
+
 def circles(included):
     """`included`: {folder: the other folders that it includes}."""
     try:
@@ -187,7 +192,7 @@ def check(tree):
             for problem in (direction(name, target), order(name, target), confinement(name, target)):
                 if problem:
                     yield f"{name}:{line}: {problem}"
-            folder, other = name.rpartition("/")[0], target.rpartition("/")[0]
+            folder, other = feature_of(name), feature_of(target)
             if folder != other:
                 included.setdefault(folder, set()).add(other)
             if RAPIDCHECK.match(target):

@@ -1,5 +1,5 @@
 // How the parts of the shards make one load report.
-#include "broker/balance/shard_load.h"
+#include "broker/balance/shard/shard_load.h"
 
 #include <gtest/gtest.h>
 

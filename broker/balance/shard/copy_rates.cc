@@ -1,5 +1,5 @@
 // See copy_rates.h.
-#include "broker/balance/copy_rates.h"
+#include "broker/balance/shard/copy_rates.h"
 
 #include <utility>
 

@@ -1,5 +1,5 @@
 // See shard_load.h.
-#include "broker/balance/shard_load.h"
+#include "broker/balance/shard/shard_load.h"
 
 #include <algorithm>
 #include <string>
