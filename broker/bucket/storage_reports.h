@@ -8,7 +8,7 @@
 
 #include "base/scope.h"
 #include "broker/api/storage.h"
-#include "broker/bucket/shard_tiering.h"
+#include "broker/bucket/shard/shard_tiering.h"
 #include "broker/model/sharded.h"
 #include "metadata/image/image.h"
 #include "raft/calls.h"

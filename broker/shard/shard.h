@@ -21,7 +21,7 @@
 #include "base/mailbox.h"
 #include "base/scope.h"
 #include "broker/balance/shard/shard_load.h"
-#include "broker/bucket/shard_tiering.h"
+#include "broker/bucket/shard/shard_tiering.h"
 #include "broker/kafka/request/shard_services.h"
 #include "broker/leadership/shard_leaders.h"
 #include "broker/mirror/shard_mirrors.h"

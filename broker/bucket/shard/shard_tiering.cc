@@ -1,5 +1,5 @@
 // See shard_tiering.h.
-#include "broker/bucket/shard_tiering.h"
+#include "broker/bucket/shard/shard_tiering.h"
 
 #include <algorithm>
 #include <utility>
