@@ -7,7 +7,7 @@
 #include "broker/controller/change_trace.h"
 #include "broker/controller/policy_trace.h"
 #include "broker/controller/testimony.h"
-#include "broker/coordinator/share/shard_shares.h"
+#include "broker/coordinator/share/shard/shard_shares.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/membership/freshness.h"

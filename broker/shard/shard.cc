@@ -7,7 +7,7 @@
 
 #include "base/steps.h"
 #include "broker/balance/shard/copy_rates.h"
-#include "broker/coordinator/share/shard_shares.h"
+#include "broker/coordinator/share/shard/shard_shares.h"
 #include "broker/partition/schemas/schema_counters.h"
 #include "broker/replicas/replay/backlog_replay.h"
 #include "broker/scrub/scrub_parts.h"

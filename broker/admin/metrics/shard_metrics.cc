@@ -5,7 +5,7 @@
 #include <ranges>
 #include <utility>
 
-#include "broker/coordinator/share/shard_shares.h"
+#include "broker/coordinator/share/shard/shard_shares.h"
 #include "broker/scrub/scrub_parts.h"
 
 namespace kronika::broker {

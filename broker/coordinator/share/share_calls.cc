@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "broker/coordinator/group/group_coordinator.h"
-#include "broker/coordinator/share/shard_share_calls.h"
+#include "broker/coordinator/share/shard/shard_share_calls.h"
 #include "metadata/image/truncations.h"
 
 namespace kronika::broker {

@@ -1,7 +1,7 @@
 // See share_parts.h.
 #include "broker/coordinator/share/share_parts.h"
 
-#include "broker/coordinator/share/shard_shares.h"
+#include "broker/coordinator/share/shard/shard_shares.h"
 
 namespace kronika::broker {
 

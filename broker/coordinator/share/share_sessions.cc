@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "broker/coordinator/share/shard_shares.h"
+#include "broker/coordinator/share/shard/shard_shares.h"
 
 namespace kronika::broker {
 

@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/coordinator/share/shard_shares.h"
+#include "broker/coordinator/share/shard/shard_shares.h"
 #include "broker/coordinator/share/share_sessions.h"
 #include "broker/kafka/request/lookup.h"
 #include "broker/kafka/rights/access.h"

@@ -2,7 +2,7 @@
 #include "tests/unit/broker/kafka/api/fake_cluster.h"
 
 #include "base/check.h"
-#include "broker/coordinator/share/shard_shares.h"
+#include "broker/coordinator/share/shard/shard_shares.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
 

@@ -4,7 +4,7 @@
 
 #include <numeric>
 
-#include "broker/coordinator/share/shard_shares.h"
+#include "broker/coordinator/share/shard/shard_shares.h"
 #include "proto/kafka/fetch.h"
 #include "proto/kafka/share_fetch.h"
 #include "tests/unit/broker/kafka/api/fake_cluster.h"

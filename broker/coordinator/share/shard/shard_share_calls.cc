@@ -1,5 +1,5 @@
 // See shard_share_calls.h.
-#include "broker/coordinator/share/shard_share_calls.h"
+#include "broker/coordinator/share/shard/shard_share_calls.h"
 
 #include <utility>
 

@@ -1,10 +1,10 @@
 // See shard_share_fetch.h.
-#include "broker/coordinator/share/shard_share_fetch.h"
+#include "broker/coordinator/share/shard/shard_share_fetch.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "broker/coordinator/share/shard_shares.h"
+#include "broker/coordinator/share/shard/shard_shares.h"
 
 namespace kronika::broker {
 namespace {

@@ -1,5 +1,5 @@
 // See dead_letter_routes.h.
-#include "broker/coordinator/share/dead_letter_routes.h"
+#include "broker/coordinator/share/shard/dead_letter_routes.h"
 
 #include <fmt/core.h>
 

@@ -1,5 +1,5 @@
 // See shard_shares.h.
-#include "broker/coordinator/share/shard_shares.h"
+#include "broker/coordinator/share/shard/shard_shares.h"
 
 #include <memory>
 #include <ranges>

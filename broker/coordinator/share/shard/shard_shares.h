@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "base/mailbox.h"
-#include "broker/coordinator/share/dead_letter_routes.h"
-#include "broker/coordinator/share/shard_share_calls.h"
-#include "broker/coordinator/share/shard_share_fetch.h"
+#include "broker/coordinator/share/shard/dead_letter_routes.h"
+#include "broker/coordinator/share/shard/shard_share_calls.h"
+#include "broker/coordinator/share/shard/shard_share_fetch.h"
 
 namespace kronika::broker {
 
