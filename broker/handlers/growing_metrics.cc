@@ -11,7 +11,7 @@
 #include "broker/admin/metrics/storage_metrics.h"
 #include "broker/admin/metrics/topic_metrics.h"
 #include "broker/bucket/bucket_parts.h"
-#include "broker/leadership/replica_walk.h"
+#include "broker/leadership/shard/replica_walk.h"
 #include "metadata/configs/live_configs.h"
 
 namespace kronika::broker {

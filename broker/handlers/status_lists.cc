@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/steps.h"
-#include "broker/leadership/replica_walk.h"
+#include "broker/leadership/shard/replica_walk.h"
 #include "metadata/controller/moves.h"
 
 namespace kronika::broker {

@@ -19,7 +19,7 @@
 
 #include "base/log.h"
 #include "base/scope.h"
-#include "broker/leadership/hand_over.h"
+#include "broker/leadership/shard/hand_over.h"
 #include "broker/model/sharded.h"
 
 namespace kronika::broker {

@@ -11,7 +11,7 @@
 
 #include "base/log.h"
 #include "base/scope.h"
-#include "broker/leadership/relief.h"
+#include "broker/leadership/shard/relief.h"
 #include "broker/model/sharded.h"
 
 namespace kronika::broker {

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/scope.h"
-#include "broker/leadership/leader_transfers.h"
+#include "broker/leadership/shard/leader_transfers.h"
 #include "broker/model/leadership_view.h"
 #include "broker/model/sharded.h"
 #include "broker/rpc/admin_forwarder.h"

@@ -11,7 +11,7 @@
 #include "broker/leadership/broker_relief.h"
 #include "broker/leadership/elections.h"
 #include "broker/leadership/fitness_monitor.h"
-#include "broker/leadership/shard_leaders.h"
+#include "broker/leadership/shard/shard_leaders.h"
 #include "broker/mirror/broker_mirrors.h"
 
 namespace kronika::broker {

@@ -5,7 +5,7 @@
 //   free < half of it ──▶ nearly full ── half + an eighth ──▶ not nearly full
 //
 // 1. While it is low partitions led here refuse to produce, with KAFKA_STORAGE_ERROR, until others
-//    lead them (broker/leadership/relief.h); reading goes on, and so do votes, metadata and
+//    lead them (broker/leadership/shard/relief.h); reading goes on, and so do votes, metadata and
 //    following: the journal was allocated when it was made. Transactions can still end.
 // 2. What followers take goes to segments in the end. While the disk is nearly full they refuse
 //    appends as busy: the others commit without them, and they leave the in-sync replicas. Leaders

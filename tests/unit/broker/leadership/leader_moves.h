@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "broker/leadership/replica_walk.h"
+#include "broker/leadership/shard/replica_walk.h"
 #include "broker/node/leader_parts.h"
 #include "metadata/controller/broker_states.h"
 #include "raft/fake/fake_log_store.h"

@@ -11,7 +11,7 @@
 #include <optional>
 
 #include "base/scope.h"
-#include "broker/leadership/leader_transfers.h"
+#include "broker/leadership/shard/leader_transfers.h"
 #include "raft/group_walk.h"
 
 namespace kronika::broker {

@@ -1,5 +1,5 @@
 // See relief.h.
-#include "broker/leadership/relief.h"
+#include "broker/leadership/shard/relief.h"
 
 #include <algorithm>
 #include <utility>

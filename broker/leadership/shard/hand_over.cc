@@ -1,5 +1,5 @@
 // See hand_over.h.
-#include "broker/leadership/hand_over.h"
+#include "broker/leadership/shard/hand_over.h"
 
 #include <utility>
 

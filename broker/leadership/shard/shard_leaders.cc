@@ -1,5 +1,5 @@
 // See shard_leaders.h.
-#include "broker/leadership/shard_leaders.h"
+#include "broker/leadership/shard/shard_leaders.h"
 
 #include <chrono>
 

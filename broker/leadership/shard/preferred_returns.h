@@ -13,7 +13,7 @@
 
 #include "base/log.h"
 #include "base/scope.h"
-#include "broker/leadership/leader_transfers.h"
+#include "broker/leadership/shard/leader_transfers.h"
 
 namespace kronika::broker {
 

@@ -1,4 +1,4 @@
-#include "broker/leadership/replica_walk.h"
+#include "broker/leadership/shard/replica_walk.h"
 
 #include <algorithm>
 

@@ -6,9 +6,9 @@
 
 #include <functional>
 
-#include "broker/leadership/hand_over.h"
-#include "broker/leadership/preferred_returns.h"
-#include "broker/leadership/relief.h"
+#include "broker/leadership/shard/hand_over.h"
+#include "broker/leadership/shard/preferred_returns.h"
+#include "broker/leadership/shard/relief.h"
 #include "metadata/configs/broker_configs.h"
 
 namespace kronika::broker {

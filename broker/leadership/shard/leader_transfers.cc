@@ -1,5 +1,5 @@
 // See leader_transfers.h.
-#include "broker/leadership/leader_transfers.h"
+#include "broker/leadership/shard/leader_transfers.h"
 
 #include <algorithm>
 #include <utility>

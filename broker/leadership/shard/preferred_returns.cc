@@ -1,11 +1,11 @@
 // See preferred_returns.h.
-#include "broker/leadership/preferred_returns.h"
+#include "broker/leadership/shard/preferred_returns.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/steps.h"
-#include "broker/leadership/replica_walk.h"
+#include "broker/leadership/shard/replica_walk.h"
 #include "broker/model/display_name.h"
 
 namespace kronika::broker {
