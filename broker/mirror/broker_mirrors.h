@@ -15,7 +15,7 @@
 #include "broker/mirror/link_puller.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/mirror/report_gatherer.h"
-#include "broker/mirror/shard_mirrors.h"
+#include "broker/mirror/shard/shard_mirrors.h"
 #include "metadata/configs/config_definition.h"
 
 namespace kronika::broker {

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/mirror/shard_mirrors.h"
+#include "broker/mirror/shard/shard_mirrors.h"
 
 namespace kronika::broker {
 

@@ -6,7 +6,7 @@
 #include <ranges>
 #include <utility>
 
-#include "broker/mirror/offer_step.h"
+#include "broker/mirror/shard/offer_step.h"
 
 namespace kronika::broker {
 namespace {

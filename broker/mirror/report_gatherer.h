@@ -10,7 +10,7 @@
 
 #include "base/scope.h"
 #include "broker/mirror/link_summary.h"
-#include "broker/mirror/shard_mirrors.h"
+#include "broker/mirror/shard/shard_mirrors.h"
 #include "metadata/image/image.h"
 #include "raft/calls.h"
 

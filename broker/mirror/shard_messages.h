@@ -8,7 +8,7 @@
 #include <string>
 
 #include "broker/mirror/link_summary.h"
-#include "broker/mirror/partition_copy.h"
+#include "broker/mirror/shard/partition_copy.h"
 #include "broker/model/sharded.h"
 
 namespace kronika::broker {

@@ -24,7 +24,7 @@
 #include "broker/bucket/shard/shard_tiering.h"
 #include "broker/kafka/request/shard_services.h"
 #include "broker/leadership/shard/shard_leaders.h"
-#include "broker/mirror/shard_mirrors.h"
+#include "broker/mirror/shard/shard_mirrors.h"
 #include "broker/model/sharded.h"
 #include "broker/recovery/shard_survivor.h"
 #include "broker/replicas/checkpointer.h"

@@ -5,7 +5,7 @@
 #include <cstddef>
 
 #include "broker/mirror/copy_steps.h"
-#include "broker/mirror/partition_copy.h"
+#include "broker/mirror/shard/partition_copy.h"
 
 namespace kronika::broker {
 

@@ -1,5 +1,5 @@
 // See partition_copy.h.
-#include "broker/mirror/partition_copy.h"
+#include "broker/mirror/shard/partition_copy.h"
 
 #include <fmt/format.h>
 

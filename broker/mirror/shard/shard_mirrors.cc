@@ -1,5 +1,5 @@
 // See shard_mirrors.h.
-#include "broker/mirror/shard_mirrors.h"
+#include "broker/mirror/shard/shard_mirrors.h"
 
 #include <algorithm>
 #include <utility>

@@ -16,8 +16,8 @@
 
 #include "base/loop.h"
 #include "broker/mirror/first_copy_credit.h"
-#include "broker/mirror/last_batch_check.h"
 #include "broker/mirror/report.h"
+#include "broker/mirror/shard/last_batch_check.h"
 #include "broker/mirror/source.h"
 #include "broker/model/partition_id.h"
 #include "metadata/image/image.h"

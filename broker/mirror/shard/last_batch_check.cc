@@ -1,5 +1,5 @@
 // See last_batch_check.h.
-#include "broker/mirror/last_batch_check.h"
+#include "broker/mirror/shard/last_batch_check.h"
 
 #include <utility>
 
