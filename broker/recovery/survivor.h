@@ -31,7 +31,7 @@
 #include "broker/membership/admitted_copies.h"
 #include "broker/membership/peer_guard.h"
 #include "broker/model/sharded.h"
-#include "broker/recovery/shard_survivor.h"
+#include "broker/recovery/shard/shard_survivor.h"
 #include "broker/recovery/survey.h"
 #include "raft/wire/peer_hello.h"
 

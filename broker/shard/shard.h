@@ -26,7 +26,7 @@
 #include "broker/leadership/shard/shard_leaders.h"
 #include "broker/mirror/shard/shard_mirrors.h"
 #include "broker/model/sharded.h"
-#include "broker/recovery/shard_survivor.h"
+#include "broker/recovery/shard/shard_survivor.h"
 #include "broker/replicas/checkpointer.h"
 #include "broker/replicas/replicas.h"
 #include "broker/replicas/segment_sink.h"

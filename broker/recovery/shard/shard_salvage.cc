@@ -1,5 +1,5 @@
 // See shard_salvage.h.
-#include "broker/recovery/shard_salvage.h"
+#include "broker/recovery/shard/shard_salvage.h"
 
 #include <memory>
 #include <string>

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "base/scope.h"
-#include "broker/recovery/shard_salvage.h"
+#include "broker/recovery/shard/shard_salvage.h"
 #include "broker/recovery/survey.h"
 
 namespace kronika::raft {

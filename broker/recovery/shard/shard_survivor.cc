@@ -1,5 +1,5 @@
 // See shard_survivor.h.
-#include "broker/recovery/shard_survivor.h"
+#include "broker/recovery/shard/shard_survivor.h"
 
 #include <fmt/format.h>
 
