@@ -12,7 +12,7 @@
 
 #include "base/ids.h"
 #include "broker/rpc/calls.h"
-#include "broker/rpc/remote_calls.h"
+#include "broker/rpc/shard/remote_calls.h"
 
 namespace kronika::broker {
 

@@ -7,7 +7,7 @@
 #include "base/limits/shared_limit.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "broker/rpc/remote_calls.h"
+#include "broker/rpc/shard/remote_calls.h"
 #include "broker/scrub/messages.h"
 #include "metadata/image/image.h"
 
