@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "broker/rpc/peer_calls.h"
-#include "broker/scrub/scrub_parts.h"
+#include "broker/scrub/shard/scrub_parts.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::broker {

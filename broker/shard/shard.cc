@@ -10,7 +10,7 @@
 #include "broker/coordinator/share/shard/shard_shares.h"
 #include "broker/partition/schemas/schema_counters.h"
 #include "broker/replicas/replay/backlog_replay.h"
-#include "broker/scrub/scrub_parts.h"
+#include "broker/scrub/shard/scrub_parts.h"
 #include "broker/shard/shard_uplink.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/image/format_version.h"

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "broker/replicas/replicas.h"
-#include "broker/scrub/scrub_environment.h"
+#include "broker/scrub/shard/scrub_environment.h"
 #include "broker/tiering/tiering.h"
 #include "raft/snapshot_router.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "broker/coordinator/share/shard/shard_shares.h"
-#include "broker/scrub/scrub_parts.h"
+#include "broker/scrub/shard/scrub_parts.h"
 
 namespace kronika::broker {
 namespace {

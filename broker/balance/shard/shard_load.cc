@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/steps.h"
-#include "broker/scrub/scrub_parts.h"
+#include "broker/scrub/shard/scrub_parts.h"
 #include "proto/controller.pb.h"
 #include "wal/log/partition_log.h"
 

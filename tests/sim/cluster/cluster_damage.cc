@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "broker/scrub/scrub_parts.h"
 #include "broker/scrub/scrub_service.h"
+#include "broker/scrub/shard/scrub_parts.h"
 #include "tests/sim/brokers/replica_levels.h"
 #include "wal/log/segment/names.h"
 

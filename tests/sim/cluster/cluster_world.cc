@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "broker/scrub/scrub_parts.h"
+#include "broker/scrub/shard/scrub_parts.h"
 #include "raft/snapshot/install_sender.h"
 #include "tests/sim/queues/queue_load.h"
 #include "wal/remote/download_cache.h"

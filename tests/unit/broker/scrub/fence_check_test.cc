@@ -1,6 +1,6 @@
 // FenceCheck on three brokers whose calls reach each other through one loop. Each check
 // runs in a shard, behind a mailbox that takes time.
-#include "broker/scrub/fence_check.h"
+#include "broker/scrub/shard/fence_check.h"
 
 #include <gtest/gtest.h>
 

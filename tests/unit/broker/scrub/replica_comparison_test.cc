@@ -1,5 +1,5 @@
 // ReplicaComparison over two models of a log, in which each offset is a batch with a number.
-#include "broker/scrub/replica_comparison.h"
+#include "broker/scrub/shard/replica_comparison.h"
 
 #include <gtest/gtest.h>
 

@@ -1,14 +1,14 @@
 // Checks and repairs of a corrupt replica on broker 1. The test answers for brokers 2 and 3.
 // Broker 1 has two shards behind mailboxes that take time, and the replica is in the second.
-#include "broker/scrub/segment_repairs.h"
+#include "broker/scrub/shard/segment_repairs.h"
 
 #include <deque>
 #include <list>
 #include <set>
 
 #include "broker/rpc/peer_calls.h"
-#include "broker/scrub/scrub_parts.h"
 #include "broker/scrub/scrub_service.h"
+#include "broker/scrub/shard/scrub_parts.h"
 #include "tests/unit/broker/replicas/replicas_fixture.h"
 #include "wal/log/partition_log.h"
 #include "wal/record_builder.h"

@@ -1,5 +1,5 @@
 // Two replicas' states are compared at one index, also while entries keep coming.
-#include "broker/scrub/state_comparison.h"
+#include "broker/scrub/shard/state_comparison.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "base/scope.h"
-#include "broker/scrub/scrubber.h"
+#include "broker/scrub/shard/scrubber.h"
 
 namespace kronika::broker {
 

@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "base/scope.h"
-#include "broker/scrub/fence_check.h"
-#include "broker/scrub/scrub_environment.h"
+#include "broker/scrub/shard/fence_check.h"
+#include "broker/scrub/shard/scrub_environment.h"
 
 namespace kronika::broker {
 

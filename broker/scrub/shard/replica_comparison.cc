@@ -1,5 +1,5 @@
 // See replica_comparison.h.
-#include "broker/scrub/replica_comparison.h"
+#include "broker/scrub/shard/replica_comparison.h"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // See digests.h.
-#include "broker/scrub/digests.h"
+#include "broker/scrub/shard/digests.h"
 
 #include <algorithm>
 

@@ -8,7 +8,7 @@
 #include <functional>
 
 #include "base/scope.h"
-#include "broker/scrub/scrub_environment.h"
+#include "broker/scrub/shard/scrub_environment.h"
 
 namespace kronika::broker {
 

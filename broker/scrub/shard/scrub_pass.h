@@ -8,8 +8,8 @@
 #include <memory>
 
 #include "base/scope.h"
-#include "broker/scrub/digests.h"
-#include "broker/scrub/replica_comparison.h"
+#include "broker/scrub/shard/digests.h"
+#include "broker/scrub/shard/replica_comparison.h"
 
 namespace kronika::broker {
 

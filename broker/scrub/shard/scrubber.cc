@@ -1,5 +1,5 @@
 // See scrubber.h.
-#include "broker/scrub/scrubber.h"
+#include "broker/scrub/shard/scrubber.h"
 
 #include <algorithm>
 #include <utility>

@@ -13,8 +13,8 @@
 #include <utility>
 
 #include "base/scope.h"
-#include "broker/scrub/segment_repairs.h"
-#include "broker/scrub/state_comparison.h"
+#include "broker/scrub/shard/segment_repairs.h"
+#include "broker/scrub/shard/state_comparison.h"
 
 namespace kronika::broker {
 

@@ -1,5 +1,5 @@
 // See scrub_environment.h.
-#include "broker/scrub/scrub_environment.h"
+#include "broker/scrub/shard/scrub_environment.h"
 
 #include <algorithm>
 

@@ -13,8 +13,8 @@
 #include <memory>
 #include <set>
 
-#include "broker/scrub/scrub_pass.h"
 #include "broker/scrub/scrub_progress.h"
+#include "broker/scrub/shard/scrub_pass.h"
 
 namespace kronika::broker {
 

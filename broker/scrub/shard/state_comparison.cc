@@ -1,5 +1,5 @@
 // See state_comparison.h.
-#include "broker/scrub/state_comparison.h"
+#include "broker/scrub/shard/state_comparison.h"
 
 #include <algorithm>
 #include <array>

@@ -1,11 +1,11 @@
 // See scrub_pass.h.
-#include "broker/scrub/scrub_pass.h"
+#include "broker/scrub/shard/scrub_pass.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "broker/replicas/replicas.h"
-#include "broker/scrub/state_comparison.h"
+#include "broker/scrub/shard/state_comparison.h"
 #include "broker/tiering/object_watch.h"
 
 namespace kronika::broker {

@@ -1,5 +1,5 @@
 // See fence_check.h.
-#include "broker/scrub/fence_check.h"
+#include "broker/scrub/shard/fence_check.h"
 
 #include <utility>
 #include "broker/rpc/peer_calls.h"

@@ -1,5 +1,5 @@
 // See segment_repairs.h.
-#include "broker/scrub/segment_repairs.h"
+#include "broker/scrub/shard/segment_repairs.h"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // See checks.h.
-#include "broker/scrub/checks.h"
+#include "broker/scrub/shard/checks.h"
 
 #include <algorithm>
 #include <utility>

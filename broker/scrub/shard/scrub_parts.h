@@ -5,8 +5,8 @@
 //   readers ──────────────▶ segment_repairs ◀── damage ────────┘
 #pragma once
 
-#include "broker/scrub/checks.h"
 #include "broker/scrub/scrub_counters.h"
+#include "broker/scrub/shard/checks.h"
 
 namespace kronika::broker {
 
