@@ -22,7 +22,7 @@
 
 #include "base/limits/shared_limit.h"
 #include "base/scope.h"
-#include "broker/disks/shard_dirs.h"
+#include "broker/disks/shard/shard_dirs.h"
 #include "broker/partition/batch_checker.h"
 #include "broker/partition/replica.h"
 #include "broker/replicas/awaited_replicas.h"

@@ -1,7 +1,7 @@
 // See folder_table.h.
 #include "broker/replicas/folders/folder_table.h"
 
-#include "broker/disks/shard_dirs.h"
+#include "broker/disks/shard/shard_dirs.h"
 #include "metadata/image/image.h"
 #include "wal/log/segment/directory.h"
 

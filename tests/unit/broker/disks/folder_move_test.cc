@@ -4,8 +4,8 @@
 #include "base/fake/fake_files.h"
 #include "base/fake/fake_kv.h"
 #include "base/fake/sim_loop.h"
-#include "broker/disks/folder_moves.h"
 #include "broker/disks/placement_start.h"
+#include "broker/disks/shard/folder_moves.h"
 
 namespace kronika::broker::folder_move_test {
 namespace {

@@ -1,5 +1,5 @@
 // See folder_moves.h.
-#include "broker/disks/folder_moves.h"
+#include "broker/disks/shard/folder_moves.h"
 
 #include <algorithm>
 

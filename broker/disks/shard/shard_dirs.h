@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/disks/folder_moves.h"
+#include "broker/disks/shard/folder_moves.h"
 #include "broker/partition/disk_reserve.h"
 #include "broker/partition/partition_environment.h"
 #include "metadata/configs/broker_configs.h"

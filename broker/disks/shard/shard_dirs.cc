@@ -1,5 +1,5 @@
 // See shard_dirs.h.
-#include "broker/disks/shard_dirs.h"
+#include "broker/disks/shard/shard_dirs.h"
 
 #include <utility>
 

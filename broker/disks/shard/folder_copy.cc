@@ -1,5 +1,5 @@
 // See folder_copy.h.
-#include "broker/disks/folder_copy.h"
+#include "broker/disks/shard/folder_copy.h"
 
 #include <algorithm>
 #include <set>

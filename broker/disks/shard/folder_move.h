@@ -19,8 +19,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/disks/folder_copy.h"
 #include "broker/disks/routed_files.h"
+#include "broker/disks/shard/folder_copy.h"
 
 namespace kronika::broker {
 

@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "base/log.h"
-#include "broker/disks/folder_move.h"
+#include "broker/disks/shard/folder_move.h"
 
 namespace kronika::broker {
 

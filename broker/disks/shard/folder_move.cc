@@ -1,5 +1,5 @@
 // See folder_move.h.
-#include "broker/disks/folder_move.h"
+#include "broker/disks/shard/folder_move.h"
 
 #include <algorithm>
 #include <utility>
