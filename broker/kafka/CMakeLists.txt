@@ -1,18 +1,19 @@
 # The Kafka protocol. The unit `requests` has the handlers that producers and consumers call all the time.
 kronika_sources(kronika_broker UNIT requests
-  request/lookup.cc request/refused_batches.cc quota/client_quotas.cc quota/mutation_quota.cc quota/throttle.cc)
+  request/lookup.cc request/shard/refused_batches.cc quota/client_quotas.cc quota/mutation_quota.cc quota/throttle.cc)
 kronika_sources(kronika_broker UNIT requests clients/client_activity.cc clients/stalled_offsets.cc)
 kronika_sources(kronika_broker UNIT admin_requests
   clients/client_telemetry.cc clients/instance_table.cc clients/pushed_metrics.cc clients/subscription_matcher.cc api/71_telemetry.cc
   api/38_delegation_tokens.cc api/41_describe_delegation_token.cc)
 add_subdirectory(rights)
 kronika_sources(kronika_broker UNIT requests
-  dispatcher.cc api/00_produce.cc api/01_fetch.cc api/02_list_offsets.cc api/03_metadata.cc api/08_offset_commit.cc api/09_offset_fetch.cc
+  dispatcher.cc records/00_produce.cc records/01_fetch.cc api/02_list_offsets.cc api/03_metadata.cc api/08_offset_commit.cc
+  api/09_offset_fetch.cc
   api/11_join_group.cc api/12_heartbeat.cc api/14_sync_group.cc api/22_init_producer_id.cc api/24_add_partitions_to_txn.cc
   api/25_add_offsets_to_txn.cc api/26_end_txn.cc api/27_write_txn_markers.cc api/28_txn_offset_commit.cc
-  api/68_consumer_group_heartbeat.cc api/features.cc api/fetch_call.cc api/fetch_session.cc api/76_share_group_heartbeat.cc
+  api/68_consumer_group_heartbeat.cc api/features.cc records/fetch_call.cc records/fetch_session.cc api/76_share_group_heartbeat.cc
   api/78_share_fetch.cc api/79_share_acknowledge.cc api/share_call.cc api/share_fetch_call.cc api/offsets_to_commit.cc
-  api/shard_append.cc api/shard_read.cc api/fetch_round.cc)
+  records/shard/shard_append.cc records/shard/shard_read.cc records/fetch_round.cc)
 kronika_sources(kronika_broker UNIT admin_requests
   api/10_find_coordinator.cc api/13_leave_group.cc api/15_describe_groups.cc api/16_list_groups.cc api/17_sasl_handshake.cc
   api/18_api_versions.cc api/19_create_topics.cc api/20_delete_topics.cc api/21_delete_records.cc api/23_offset_for_leader_epoch.cc

@@ -22,7 +22,7 @@
 #include "base/scope.h"
 #include "broker/balance/shard/shard_load.h"
 #include "broker/bucket/shard/shard_tiering.h"
-#include "broker/kafka/request/shard_services.h"
+#include "broker/kafka/request/shard/shard_services.h"
 #include "broker/leadership/shard/shard_leaders.h"
 #include "broker/mirror/shard/shard_mirrors.h"
 #include "broker/model/sharded.h"

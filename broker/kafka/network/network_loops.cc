@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "broker/kafka/request/shard_services.h"
+#include "broker/kafka/request/shard/shard_services.h"
 
 namespace kronika::broker {
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "broker/kafka/request/lookup.h"
-#include "broker/kafka/request/shard_services.h"
+#include "broker/kafka/request/shard/shard_services.h"
 #include "broker/model/sharded.h"
 
 namespace kronika::broker {

@@ -1,5 +1,5 @@
 // RefusedBatches: which error the batches behind a rejected one get.
-#include "broker/kafka/request/refused_batches.h"
+#include "broker/kafka/request/shard/refused_batches.h"
 
 #include <gtest/gtest.h>
 

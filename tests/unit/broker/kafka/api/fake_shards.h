@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/kafka/request/shard_services.h"
+#include "broker/kafka/request/shard/shard_services.h"
 #include "broker/model/sharded.h"
 
 namespace kronika::broker {

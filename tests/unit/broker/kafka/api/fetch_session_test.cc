@@ -1,5 +1,5 @@
 // Sessions of Fetch: what is left out, what is told again, whose turn it is, and how they end.
-#include "broker/kafka/api/fetch_session.h"
+#include "broker/kafka/records/fetch_session.h"
 
 #include <gtest/gtest.h>
 

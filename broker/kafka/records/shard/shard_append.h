@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "broker/kafka/quota/throttle.h"
-#include "broker/kafka/request/shard_services.h"
+#include "broker/kafka/request/shard/shard_services.h"
 
 namespace kronika::broker {
 

@@ -1,5 +1,5 @@
 // See fetch_session.h.
-#include "broker/kafka/api/fetch_session.h"
+#include "broker/kafka/records/fetch_session.h"
 
 #include <algorithm>
 #include <limits>

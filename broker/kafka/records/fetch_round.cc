@@ -1,5 +1,5 @@
 // See fetch_round.h.
-#include "broker/kafka/api/fetch_round.h"
+#include "broker/kafka/records/fetch_round.h"
 
 #include <algorithm>
 #include <chrono>

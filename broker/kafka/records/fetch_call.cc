@@ -1,11 +1,11 @@
 // Reading, waiting and answering; see fetch_call.h.
-#include "broker/kafka/api/fetch_call.h"
+#include "broker/kafka/records/fetch_call.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "broker/kafka/api/fetch_session.h"
-#include "broker/kafka/api/fetch_turns.h"
+#include "broker/kafka/records/fetch_session.h"
+#include "broker/kafka/records/fetch_turns.h"
 #include "broker/kafka/request/lookup.h"
 #include "broker/kafka/rights/needs.h"
 #include "broker/model/topic_traffic.h"

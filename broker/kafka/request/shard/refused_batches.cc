@@ -1,5 +1,5 @@
 // See refused_batches.h.
-#include "broker/kafka/request/refused_batches.h"
+#include "broker/kafka/request/shard/refused_batches.h"
 
 namespace kronika::broker {
 

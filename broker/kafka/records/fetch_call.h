@@ -29,7 +29,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/kafka/api/fetch_round.h"
+#include "broker/kafka/records/fetch_round.h"
 #include "broker/kafka/request/request.h"
 #include "broker/kafka/request/services.h"
 #include "broker/kafka/rights/access.h"

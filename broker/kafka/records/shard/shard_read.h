@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "broker/kafka/request/shard_services.h"
+#include "broker/kafka/request/shard/shard_services.h"
 
 namespace kronika::broker {
 

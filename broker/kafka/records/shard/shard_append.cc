@@ -1,5 +1,5 @@
 // See shard_append.h.
-#include "broker/kafka/api/shard_append.h"
+#include "broker/kafka/records/shard/shard_append.h"
 
 #include <utility>
 

@@ -19,9 +19,9 @@
 #include <memory>
 #include <utility>
 
-#include "broker/kafka/api/fetch_call.h"
-#include "broker/kafka/api/fetch_session.h"
 #include "broker/kafka/api/serve.h"
+#include "broker/kafka/records/fetch_call.h"
+#include "broker/kafka/records/fetch_session.h"
 
 namespace kronika::broker {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "base/loop.h"
 #include "base/mailbox.h"
-#include "broker/kafka/request/refused_batches.h"
+#include "broker/kafka/request/shard/refused_batches.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/waiting/replica_watches.h"
 

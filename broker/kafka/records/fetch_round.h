@@ -16,7 +16,7 @@
 #include <memory>
 #include <vector>
 
-#include "broker/kafka/api/shard_read.h"
+#include "broker/kafka/records/shard/shard_read.h"
 #include "broker/kafka/request/request.h"
 #include "broker/kafka/request/services.h"
 

@@ -1,5 +1,5 @@
 // See shard_read.h.
-#include "broker/kafka/api/shard_read.h"
+#include "broker/kafka/records/shard/shard_read.h"
 
 #include <algorithm>
 #include <utility>
