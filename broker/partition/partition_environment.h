@@ -40,7 +40,7 @@ struct PartitionCounters {
   }
 };
 
-// What replicas need of a broker's data directories, if it has several (disks/shard_dirs.h).
+// What replicas need of a broker's data directories, if it has several (disks/shard/shard_dirs.h).
 class ReplicaDirs {
  public:
   // That which limits a replica there.

@@ -1,5 +1,5 @@
 // AlterReplicaLogDirs (key 34), versions 1-2: begins to move replicas between this broker's data
-// directories (disks/folder_moves.h).
+// directories (disks/shard/folder_moves.h).
 //
 // Kafka's reassignment tool sends it for a plan that names directories, and repeats it after
 // REPLICA_NOT_AVAILABLE until the replica has arrived. That is then placed there at once.

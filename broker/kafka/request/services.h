@@ -46,7 +46,7 @@ class Transactions;
 class WaitLists;
 struct ShardServices;
 
-// What all sessions of Fetch hold together (api/fetch_session.h). Any thread.
+// What all sessions of Fetch hold together (records/fetch_session.h). Any thread.
 struct FetchSessionTotals {
   std::atomic<std::int32_t> last_id = 0;
   std::atomic<std::size_t> sessions = 0;
