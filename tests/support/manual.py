@@ -7,7 +7,6 @@ from process import ROOT
 
 DOCS = ROOT / "docs"
 SECTIONS = ("start", "develop", "operate", "secure", "reference")
-FORWARDING = "<!-- forwarding page -->\n"
 HEADING_OR_BLOCK = re.compile(r"^#+ (?P<heading>[^\n]+)$|^ *```(?P<language>\w*)\n(?P<text>.*?)^ *```$", re.MULTILINE | re.DOTALL)
 
 
@@ -18,9 +17,8 @@ class Block(NamedTuple):
 
 
 def pages(pattern):
-    """The pages that match, those of the guide first. Pages that only forward old links are left out."""
-    found = [page for section in SECTIONS for page in sorted((DOCS / section).glob("*.md"))
-             if page.match(pattern) and not page.read_text().startswith(FORWARDING)]
+    """The pages that match, those of the guide first."""
+    found = [page for section in SECTIONS for page in sorted((DOCS / section).glob("*.md")) if page.match(pattern)]
     assert found, f"the manual has no page {pattern}"
     return found
 

@@ -351,11 +351,8 @@ class Links(TreeTest):
             self.assert_one(self.problems(links, docs__b_md=f"```\n```\n[`text`]({link})\n"), f"docs/b.md:3: broken link: {why}")
 
     def test_printed_links(self):
-        for name in (links.RELEASED, "deploy/alerts.yml"):
-            for link in ("docs/a.md", "docs/start/a.md#gone", "/usr/share/doc/kronika/docs/a.md"):
-                self.write(name, f"{link}\n")
-                self.assert_one(self.problems(links), f"{name}:1: broken link")
-            self.write(name, "")
+        for link in ("docs/a.md", "docs/start/a.md#gone", "/usr/share/doc/kronika/docs/a.md"):
+            self.assert_one(self.problems(links, deploy__alerts_yml=f"{link}\n"), "deploy/alerts.yml:1: broken link")
 
     def test_a_page_missing_from_the_index(self):
         self.assert_one(self.problems(links, docs__start__b_md="# B\n"), "add it to docs/README.md")
@@ -363,16 +360,6 @@ class Links(TreeTest):
     def test_a_message_cites_a_page_by_its_path(self):
         self.assertEqual([], self.problems(links, cmd__a_cc='"see docs/start/a.md"  // and README.md\n'))
         self.assert_one(self.problems(links, cmd__a_cc='\n"see a.md"\n'), "cmd/a.cc:2: cite a.md by its path")
-
-    def test_only_releases_cite_a_forwarding_page(self):
-        self.write("docs/start/old.md", f"{links.FORWARDING}[A](a.md)\n")
-        self.write(links.RELEASED, "docs/start/old.md\n")
-        self.assertEqual([], self.problems(links))
-        for name, text in (("docs/b.md", "[old](start/old.md)"), ("deploy/alerts.yml", "docs/start/old.md"),
-                           ("cmd/a.cc", '"see docs/start/old.md"')):
-            self.write(name, f"{text}\n")
-            self.assert_one(self.problems(links), f"{name}:1: docs/start/old.md only forwards")
-            self.write(name, "")
 
 
 class Planted(TreeTest):

@@ -1,7 +1,4 @@
-"""Links between documents resolve, the index lists every page of the manual, and links that releases have printed keep working.
-
-A page whose first line is FORWARDING exists only for such links. It stays out of the index, and nothing current may cite it.
-"""
+"""Links between documents resolve, so do the pages that code and alerts cite, and the index lists every page of the manual."""
 
 import posixpath
 import re
@@ -9,8 +6,6 @@ from collections import Counter
 
 INDEX = "docs/README.md"
 MANUAL = ("docs/start/", "docs/develop/", "docs/operate/", "docs/secure/", "docs/reference/")
-RELEASED = "tests/tidy/released_links.txt"
-FORWARDING = "<!-- forwarding page -->\n"
 
 FENCED = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
 CODE_SPAN = re.compile(r"`[^`\n]*`")
@@ -49,7 +44,7 @@ def links(tree, name):
 
 
 def bare_names(tree, name):
-    """A message that cites a page without its directory cannot be checked, and may lead to a forwarding page."""
+    """A message that cites a page without its directory cannot be checked."""
     text = tree.text(name)
     for match in BARE.finditer(text) if ".md" in text else ():
         number = text.count("\n", 0, match.start()) + 1
@@ -58,9 +53,8 @@ def bare_names(tree, name):
 
 def check(tree):
     pages = {name: anchors(tree.text(name)) for name in tree.files((".md",))}
-    forwarding = {name for name in pages if tree.text(name).startswith(FORWARDING)}
     for name in tree.names:
-        if name.startswith("tests/") and name not in pages and name != RELEASED:
+        if name.startswith("tests/") and name not in pages:
             continue
         if name not in pages:
             yield from bare_names(tree, name)
@@ -69,9 +63,7 @@ def check(tree):
                 yield f"{name}:{number}: broken link: {path} does not exist"
             elif anchor and path in pages and anchor not in pages[path]:
                 yield f"{name}:{number}: broken link: {path} has no anchor #{anchor}"
-            elif path in forwarding and name != RELEASED:
-                yield f"{name}:{number}: {path} only forwards old links; cite the page that it points to"
     indexed = {path for _, path, _ in links(tree, INDEX)} if INDEX in pages else set()
     for name in pages:
-        if name.startswith(MANUAL) and name not in indexed | forwarding:
+        if name.startswith(MANUAL) and name not in indexed:
             yield f"{name}:1: readers cannot find this page; add it to {INDEX}"
