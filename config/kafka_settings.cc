@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <vector>
 
 #include "base/text/parse_number.h"
 #include "config/parts.h"
@@ -42,7 +43,7 @@ TLS or SASL setting that it cannot honour.
 A setting in the form `listener.name.NAME.SETTING` is protective under the same conditions, if NAME
 is a client listener. Settings that Kafka 4.4 does not have are ignored, with a note at startup.
 
-| setting | fate | note |
+| settings | fate | note |
 |---|---|---|
 )";
 
@@ -166,11 +167,21 @@ std::string ExplainProtectiveSetting(std::string_view why) {
 }
 
 std::string KafkaSettingsPage() {
-  std::string out(kSettingsPageStart);
+  // Settings with the same fate and note share a row.
+  struct Row {
+    std::string fate_and_note;
+    std::vector<std::string_view> names;
+  };
+  std::vector<Row> rows;
   for (const KafkaSetting& setting : KafkaSettings()) {
-    out += fmt::format("| `{}` | {} | {} |\n", setting.name, DescribeFate(setting),
-                       InPropertiesForm(setting.why, {}));
+    const std::string text =
+        fmt::format("{} | {}", DescribeFate(setting), InPropertiesForm(setting.why, {}));
+    const auto same = std::ranges::find(rows, text, &Row::fate_and_note);
+    (same == rows.end() ? rows.emplace_back(Row{text, {}}) : *same).names.push_back(setting.name);
   }
+  std::string out(kSettingsPageStart);
+  for (const Row& row : rows)
+    out += fmt::format("| `{}` | {} |\n", fmt::join(row.names, "`, `"), row.fate_and_note);
   return out;
 }
 

@@ -34,8 +34,8 @@ class Table(unittest.TestCase):
         source = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-"))) / "Settings.java"
         source.write_text(LIST_SETTINGS)
         kafkas = run(["java", "-XX:TieredStopAtLevel=1", "-cp", NewestKafka.jars() / "*", source], 120).stdout.split()
-        self.assertEqual(set(kafkas) | READ_BY_THE_AUTHORIZER, set(re.findall(r"(?m)^\| `(\S+)` \|", PAGE.read_text())),
-                         "give each setting a row in config/kafka_setting_table.cc")
+        listed = {name for cell in re.findall(r"(?m)^\| `(.+?)` \|", PAGE.read_text()) for name in cell.split("`, `")}
+        self.assertEqual(set(kafkas) | READ_BY_THE_AUTHORIZER, listed, "give each setting a row in config/kafka_setting_table.cc")
 
 
 @unittest.skipIf(Kronika.missing(), Kronika.missing())

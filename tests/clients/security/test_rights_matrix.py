@@ -197,6 +197,10 @@ def needs_of(api):
     return re.findall(r"(?m)^  needs ([A-Z_]+) (\w+)(?: or (\w+))?[^#\n]*(?:# (.*))?", text)
 
 
+def describe_need(operation, resource, instead, note):
+    return f"{operation} on {resource}" + f" or {instead} on cluster" * bool(instead) + f" ({note})" * bool(note)
+
+
 class Tables(unittest.TestCase):
     maxDiff = None
 
@@ -221,8 +225,10 @@ class Tables(unittest.TestCase):
 
     def test_the_page_has_the_rights_of_the_schemas(self):
         file = ROOT / "docs/reference/security.md"
-        wanted = "| API | operation | on | or on the cluster | note |\n|---|---|---|---|---|\n"
-        wanted += "".join(f"| {api} | {' | '.join(need)} |\n" for api in APIS for need in needs_of(api) or [("none", "", "", "")])
+        rows = {}
+        for api in APIS:
+            rows.setdefault("; ".join(describe_need(*need) for need in needs_of(api)) or "none", []).append(api)
+        wanted = "| APIs | permissions |\n|---|---|\n" + "".join(f"| {', '.join(apis)} | {needs} |\n" for needs, apis in rows.items())
         told = page.find_table("What each API needs", file.read_text())[1]
         if page.REWRITE:
             file.write_text(file.read_text().replace(told, wanted))
