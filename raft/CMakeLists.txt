@@ -28,6 +28,6 @@ kronika_wraps_uninstrumented(kronika_grpc_streams)
 kronika_sources(kronika_raft
   peers/peer_transport.cc peers/callers.cc peers/listener.cc peers/socket.cc peers/socket_owner.cc peers/socket_peer_stream.cc peers/transport_tls.cc
   peers/peer_tls.cc peers/peer_name.cc peers/next_step.cc peers/tls_relay.cc peers/grpc_connections.cc
-  peers/further_links.cc peers/link_hello.cc peers/link_streams.cc peers/transport_grpc.cc)
+  peers/further_links.cc peers/link_hello.cc peers/link_streams.cc peers/refusal_log.cc)
 # Not its flags: with them no precompiled header would be taken.
 target_link_libraries(kronika_raft PRIVATE $<LINK_ONLY:kronika_grpc_streams>)

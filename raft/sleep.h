@@ -9,8 +9,7 @@
 //   beat {77, 3, woken: h} ──────────────────────▶   by itself h is vouched for as ever
 //
 // 1. A session is named by who receives its beats, anew with every stream, and whenever one of them
-//    is missing: then nobody sleeps by it, on either side. A peer that names none is an older
-//    program and hears nothing of sleep.
+//    is missing: then nobody sleeps by it, on either side.
 // 2. A group that wakes is in the next frame, whatever woke it.
 #pragma once
 

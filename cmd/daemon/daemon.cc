@@ -205,12 +205,7 @@ Status Daemon::OpenPeers() {
        .workers = workers_.get(),
        .tls = PeerTlsOptionsOf(options_, identity.cluster),
        .choice = TransportChoiceOf(options_.peer_transport),
-       .only_own_user = [this] { return KeepsOtherUsersOut(options_, broker_->Image().get()); },
-       .may_hold_older_brokers =
-           [this] {
-             const metadata::ImagePtr image = broker_->Image();
-             return !image || image->format_version <= 1;
-           }},
+       .only_own_user = [this] { return KeepsOtherUsersOut(options_, broker_->Image().get()); }},
       {.hello = [this] { return broker_->handshake().Hello(); },
        .check =
            [this](const raft::PeerHello& peer) { return broker_->handshake().CheckHello(peer); },

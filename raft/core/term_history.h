@@ -50,7 +50,7 @@ class TermHistory {
   std::optional<TermStart> At(Index index) const;
   std::optional<TermStart> Find(Term term) const;
   TermIdentity IdentityOf(Term term) const;
-  // Only then it is written: earlier programs cannot read it.
+  // Only then it is written.
   bool HasIdentities() const;
   const std::vector<TermStart>& starts() const { return starts_; }
 

@@ -8,7 +8,7 @@
 
 namespace kronika::raft {
 
-void GrpcConnections::Stop() {
+GrpcConnections::~GrpcConnections() {
   for (const auto& [number, relay] : std::exchange(relays_, {})) relay->Close();
   streams_.clear();
 }
@@ -28,15 +28,13 @@ Status GrpcConnections::Accept(PeerConnection connected) {
   return {};
 }
 
-Result<PeerStreamPtr> GrpcConnections::Dial(PeerConnection connected, const GrpcTarget& target) {
-  if (connected.session && !connected.session.ChoseHttp2())
-    return Fail(ErrorCode::kUnsupported,
-                "the remote broker runs a release that does not support peer_transport");
+Result<PeerStreamPtr> GrpcConnections::Dial(PeerConnection connected,
+                                            const std::string& authority) {
   const BrokerId certified = connected.certified;
   KRONIKA_TRY(Serve(certified));
   const auto dialled = std::make_shared<std::weak_ptr<PeerStream>>();
   KRONIKA_ASSIGN(auto socket, Decrypt(std::move(connected), dialled));
-  PeerStreamPtr stream = streams_[certified]->Dial(std::move(socket), target);
+  PeerStreamPtr stream = streams_[certified]->Dial(std::move(socket), authority);
   *dialled = stream;
   return stream;
 }

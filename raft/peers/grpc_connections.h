@@ -1,8 +1,7 @@
 // GrpcConnections: hands connections with other brokers to gRPC, those with TLS through a relay.
 // On the loop.
 //
-// 1. gRPC starts with the first connection, or with Start(): a broker that has neither runs none of
-//    its threads.
+// 1. A broker that never calls Start() runs none of gRPC's threads.
 // 2. A stream is certified as the connection that carries it is. No header of HTTP/2 is believed.
 #pragma once
 
@@ -19,16 +18,15 @@ class GrpcConnections {
  public:
   GrpcConnections(SocketPlace place, PeerStreamEvents events, PeerStreamLimits limits)
       : place_(place), events_(std::move(events)), limits_(limits) {}
-  ~GrpcConnections() { Stop(); }
+  // No `end` is reported for the streams.
+  ~GrpcConnections();
 
   // gRPC ends the process if it finds no descriptors at its start, so who will need it starts it
   // early.
   Status Start() { return Serve(kNoBroker); }
-  // Closes all connections. No `end` is reported for their streams.
-  void Stop();
   // Its streams show themselves by their hellos.
   Status Accept(PeerConnection connected);
-  Result<PeerStreamPtr> Dial(PeerConnection connected, const GrpcTarget& target);
+  Result<PeerStreamPtr> Dial(PeerConnection connected, const std::string& authority);
   // Closes the connections that an authority has vouched for which `tls` trusts no more; how many.
   std::size_t CloseDistrusted(const PeerTls& tls);
 

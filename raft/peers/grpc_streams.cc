@@ -47,7 +47,7 @@ class GrpcStreamsImpl final : public GrpcStreams, private grpc::CallbackGenericS
     HappensBefore(this);
     grpc::AddInsecureChannelFromFd(server_.get(), connected.Release());
   }
-  PeerStreamPtr Dial(Descriptor connected, const GrpcTarget& target) override;
+  PeerStreamPtr Dial(Descriptor connected, const std::string& authority) override;
 
  private:
   // gRPC's threads reach the loop through it, as long as there is one.
@@ -154,12 +154,10 @@ grpc::ServerGenericBidiReactor* GrpcStreamsImpl::CreateReactor(
   return stream.get();
 }
 
-PeerStreamPtr GrpcStreamsImpl::Dial(Descriptor connected, const GrpcTarget& target) {
+PeerStreamPtr GrpcStreamsImpl::Dial(Descriptor connected, const std::string& authority) {
   grpc::ChannelArguments arguments;
-  arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, target.authority);
-  if (target.pings) {
-    for (const auto& [name, value] : kKeepAlive) arguments.SetInt(name, value);
-  }
+  arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, authority);
+  for (const auto& [name, value] : kKeepAlive) arguments.SetInt(name, value);
   arguments.SetMaxReceiveMessageSize(static_cast<int>(limits_.message_bytes_max));
   arguments.SetMaxSendMessageSize(static_cast<int>(limits_.message_bytes_max));
   auto stream = std::make_shared<DialledStream>(told_, limits_.queue_bytes_max);

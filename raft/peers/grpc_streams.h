@@ -13,11 +13,6 @@
 
 namespace kronika::raft {
 
-struct GrpcTarget {
-  std::string authority;  // host:port, as it was dialled
-  bool pings = true;      // brokers of metadata version 1 hang up on them
-};
-
 class GrpcStreams {
  public:
   // `certified` is that of all its streams.
@@ -28,7 +23,8 @@ class GrpcStreams {
 
   // Of a peer that called: its stream shows itself by its hello.
   virtual void Accept(Descriptor connected) = 0;
-  virtual PeerStreamPtr Dial(Descriptor connected, const GrpcTarget& target) = 0;
+  // `authority` is host:port, as it was dialled.
+  virtual PeerStreamPtr Dial(Descriptor connected, const std::string& authority) = 0;
 };
 
 }  // namespace kronika::raft

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/plural.h"
 #include "raft/peers/socket_owner.h"
 #include "raft/peers/socket_peer_stream.h"
 #include "raft/peers/transport_impl.h"
@@ -12,6 +11,8 @@ namespace kronika::raft {
 namespace {
 
 constexpr auto kRedialMin = std::chrono::milliseconds(100);
+// Each attempt brings a lane up and down at that peer.
+constexpr auto kRedialOlder = std::chrono::seconds(1);
 // For the connection, the handshake, and the answer to the hello: each may have to be sent twice.
 constexpr auto kDialPatience = std::chrono::seconds(3);
 // Longer than two hellos may be under way at the same time.
@@ -52,8 +53,6 @@ Status PeerTransportImpl::Listen() {
   links_ = std::make_unique<FurtherLinks>(Place(), log_, options_.self, Limits(), tls_.get());
   if (options_.choice != TransportChoice::kSockets) KRONIKA_TRY(grpc_.Start());
   const auto by_socket = [this](PeerConnection connected) {
-    if (options_.as_earlier_releases)
-      return IgnoreError(grpc_.Accept(std::move(connected)), "the caller tries again");
     if (next_step_ && connected.session) next_step_->OnHandshake(connected.certified);
     OverSocket(std::move(connected));
   };
@@ -64,6 +63,22 @@ Status PeerTransportImpl::Listen() {
                                   .link = std::bind_front(&FurtherLinks::Accept, links_.get()),
                                   .only_own_user = options_.only_own_user}));
   return {};
+}
+
+// No stranger may start gRPC inside a broker that has no use for it.
+Status PeerTransportImpl::AcceptGrpc(PeerConnection connected) {
+  if (options_.choice == TransportChoice::kSockets) {
+    return Fail(ErrorCode::kUnsupported,
+                "it uses gRPC, but peer_transport is 'sockets' on this broker; set 'accept_grpc', "
+                "or upgrade the connecting broker if it supports only metadata version 1");
+  }
+  if (next_step_ && connected.session) next_step_->OnHandshake(connected.certified);
+  return grpc_.Accept(std::move(connected));
+}
+
+std::size_t PeerTransportImpl::GrpcLanes() const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      lanes_, [](const auto& entry) { return entry.second.up && entry.second.up->over_grpc; }));
 }
 
 PeerTransportImpl::~PeerTransportImpl() {
@@ -111,7 +126,6 @@ void PeerTransportImpl::SetHandlers(FrameHandler on_frame, PeerHandler on_peer) 
   on_frame_ = std::move(on_frame);
   on_peer_ = std::move(on_peer);
   links_->on_main_loop().SetHandlers(std::ref(on_frame_), std::ref(on_peer_));
-  if (options_.choice == TransportChoice::kSockets) StopGrpcAfterUpgrade();
   for (const auto& [peer, contact] : contacts_) DialPeer(peer);
 }
 
@@ -163,16 +177,11 @@ void PeerTransportImpl::Dial(Key key) {
     }
     if (!DialsTls()) return done(PeerConnection{.socket = std::move(*connected)});
     tls_->Dial(std::move(*connected),
-               {.peer = key.first, .timeout = kDialPatience, .http2 = DialsGrpc()},
+               {.peer = key.first,
+                .timeout = kDialPatience,
+                .http2 = options_.choice == TransportChoice::kGrpc},
                std::move(done));
   });
-}
-
-Result<PeerStreamPtr> PeerTransportImpl::OverConnected(LaneState& lane, const std::string& address,
-                                                       PeerConnection connected) {
-  const bool older = std::exchange(lane.by_grpc, false) || options_.as_earlier_releases;
-  if (!older && !DialsGrpc()) return OverSocket(std::move(connected));
-  return grpc_.Dial(std::move(connected), {.authority = address, .pings = !older});
 }
 
 void PeerTransportImpl::OnConnected(Key key, const std::string& address,
@@ -180,8 +189,10 @@ void PeerTransportImpl::OnConnected(Key key, const std::string& address,
   LaneState& lane = lanes_[key];
   lane.connecting = false;
   if (lane.up) return;  // it was dialled meanwhile
-  const Result<StreamPtr> made = connected ? OverConnected(lane, address, std::move(*connected))
-                                           : std::unexpected(connected.error());
+  const auto made = std::move(connected).and_then([&](PeerConnection over) -> Result<StreamPtr> {
+    if (options_.choice == TransportChoice::kGrpc) return grpc_.Dial(std::move(over), address);
+    return OverSocket(std::move(over));
+  });
   if (!made) {
     DialFailed(key, address, made.error().text);
     return DialAgain(key);
@@ -254,24 +265,20 @@ void PeerTransportImpl::OnFrame(const StreamPtr& stream, Result<Frame> frame) {
   ReportDown({.peer = stream->peer, .lane = stream->lane, .damaged = true});
 }
 
-// Each different line once. Whoever reaches the port can make up new ones without end.
-void PeerTransportImpl::LogRefusal(BrokerId peer, const std::string& why) {
-  constexpr std::size_t kRememberedMax = 100;
-  const std::string line =
-      fmt::format("a connection with broker {} was rejected: {}", peer.value, why);
-  const std::size_t hash = std::hash<std::string>()(line);
-  if (refusals_logged_.contains(hash)) return;
-  if (refusals_logged_.size() < kRememberedMax) {
-    refusals_logged_.insert(hash);
-    log_.Error("{}", line);
-  } else if (const auto count = further_refusals_.Next(loop_.Now())) {
-    log_.Error("{} ({} since last logged)", line, Plural(*count, "rejected connection"));
+void PeerTransportImpl::TurnAwayOlder(const StreamPtr& stream, const PeerHello& hello) {
+  if (stream->dialled) {
+    GiveUp(stream, "it runs a release that is too old for a rolling upgrade");
+    DialAfter({stream->peer, stream->lane}, kRedialOlder);
+  } else {
+    stream->Close();
   }
+  if (greeting_.older && OfSameCluster(hello, greeting_.hello()))
+    greeting_.older(hello.broker, OlderSign::kHello);
 }
 
 void PeerTransportImpl::Refuse(const StreamPtr& stream, const DecodedHello& hello,
                                const Refusal& why) {
-  LogRefusal(hello.peer.broker, why.error.Describe());
+  refusals_.Add(hello.peer.broker, why.error.Describe());
   if (!stream->dialled) {
     stream->SendHello(EncodeHello(greeting_.hello(), hello.lane, why));
     // The dialler closes when it has read the refusal; a silent one is closed here.
@@ -309,7 +316,7 @@ void PeerTransportImpl::OnHello(const StreamPtr& stream, Slice message) {
   stream->turned_away = true;  // until it is accepted below
   auto hello = DecodeHello(message);
   if (!hello) {
-    LogRefusal(stream->peer, hello.error().Describe());
+    refusals_.Add(stream->peer, hello.error().Describe());
     return stream->Close();
   }
   // Nobody takes frames yet, and the dialler tries again; or it was given up meanwhile.
@@ -319,9 +326,10 @@ void PeerTransportImpl::OnHello(const StreamPtr& stream, Slice message) {
   if (!MatchesCertificate(*stream, hello->peer)) {
     const std::string why =
         "the broker or cluster id in its handshake does not match its certificate";
-    LogRefusal(stream->certified, why);
+    refusals_.Add(stream->certified, why);
     return stream->dialled ? GiveUp(stream, why) : stream->Close();
   }
+  if (hello->is_older) return TurnAwayOlder(stream, hello->peer);
   const BrokerId peer = hello->peer.broker;
   const bool own =
       peer == options_.self && hello->peer.process_nonce == greeting_.hello().process_nonce;
@@ -329,7 +337,7 @@ void PeerTransportImpl::OnHello(const StreamPtr& stream, Slice message) {
     return EndAfterHellos(stream, *hello, own);
   if (hello->refusal) {
     const std::string& why = hello->refusal->error.text;
-    LogRefusal(peer, "the remote broker reports: " + why);
+    refusals_.Add(peer, "the remote broker reports: " + why);
     if (greeting_.refused && OfSameCluster(hello->peer, greeting_.hello()))
       greeting_.refused(peer, *hello->refusal);
     if (stream->dialled) return GiveUp(stream, "rejected by the remote broker: " + why);
@@ -407,11 +415,9 @@ void PeerTransportImpl::OnEnd(const StreamPtr& stream) {
     TakeDown(lane);
     ReportDown({.peer = key.first, .lane = key.second});
   }
-  if (lane.dialling == stream && stream->speaks_http && !DialsTls() &&
-      options_.may_hold_older_brokers())
-    return DialByGrpc(key);
   if (lane.dialling == stream) GiveUp(stream, WhyUnanswered(*stream));
   DialAgain(key);
+  if (stream->speaks_http && greeting_.older) greeting_.older(key.first, OlderSign::kHttp2);
 }
 
 }  // namespace kronika::raft

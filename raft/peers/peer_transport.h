@@ -14,7 +14,9 @@
 // 5. A stream on which nothing arrives any more ends within kSilenceMax (socket.h).
 // 6. Over TLS, a hello counts only if it names the broker and cluster of the certificate. From
 //    PeerTlsStep::kDial on nothing is dialled without TLS, whatever the other end answers.
-// 7. All that is of the main link. further_links.h adds the others.
+// 7. A peer of a release that is too old (OlderSign) is hung up on. It is told no refusal, which
+//    could end it.
+// 8. All that is of the main link. further_links.h adds the others.
 #pragma once
 
 #include <cstdint>
@@ -44,13 +46,10 @@ struct PeerTransportOptions {
   std::size_t queue_bytes_max = 16 << 20;              // per stream, beyond the write in flight
   Duration higher_id_waits = std::chrono::seconds(2);  // for a lower one to dial, before it does
   Workers* workers = nullptr;                          // for large frames; none: the loop itself
-  bool as_earlier_releases = false;                    // speaks gRPC alone; for tests
   PeerTlsOptions tls = {};
   TransportChoice choice = TransportChoice::kSockets;
   // Whether connections on loopback must be with this process's user (socket_owner.h).
   std::function<bool()> only_own_user = [] { return false; };
-  // Whether the cluster may still hold a broker that speaks gRPC alone.
-  std::function<bool()> may_hold_older_brokers = [] { return false; };
 };
 
 class PeerTransport : public Transport {

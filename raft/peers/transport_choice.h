@@ -8,7 +8,7 @@ namespace kronika::raft {
 // Callers on sockets are always accepted. Brokers whose values are neighbours reach each other in
 // both directions.
 enum class TransportChoice : std::uint8_t {
-  kSockets,     // dials sockets; speaks gRPC only with brokers of metadata version 1
+  kSockets,     // dials sockets, refuses gRPC
   kAcceptGrpc,  // dials sockets, accepts gRPC
   kGrpc,        // dials gRPC, accepts gRPC
 };

@@ -1,16 +1,16 @@
-// The inside of PeerTransport, for peer_transport.cc and transport_*.cc. On the loop.
+// The inside of PeerTransport, for peer_transport.cc and transport_tls.cc. On the main loop.
 #pragma once
 
 #include <map>
 #include <set>
 
-#include "base/rarely.h"
 #include "base/scope.h"
 #include "raft/peers/callers.h"
 #include "raft/peers/further_links.h"
 #include "raft/peers/grpc_connections.h"
 #include "raft/peers/next_step.h"
 #include "raft/peers/peer_transport.h"
+#include "raft/peers/refusal_log.h"
 #include "raft/peers/socket.h"
 
 namespace kronika::raft {
@@ -44,20 +44,15 @@ class PeerTransportImpl final : public PeerTransport {
     std::optional<TimerId> redial;
     std::size_t attempts = 0;
     Instant alone_since;  // while `up` is null
-    std::optional<Refusal> untold_refusal =
-        std::nullopt;      // a dialler can say why it refused only in its next hello
-    bool by_grpc = false;  // the next attempt
+    // A dialler can say why it refused only in its next hello.
+    std::optional<Refusal> untold_refusal = std::nullopt;
   };
 
   // Of every stream.
   PeerStreamEvents MakeEvents();
   PeerStreamLimits Limits() const { return {options_.message_bytes_max, options_.queue_bytes_max}; }
   StreamPtr OverSocket(PeerConnection connected);
-  Result<StreamPtr> OverConnected(LaneState& lane, const std::string& address,
-                                  PeerConnection connected);
   Status AcceptGrpc(PeerConnection connected);
-  void StopGrpcAfterUpgrade();
-  bool DialsGrpc() const { return options_.choice == TransportChoice::kGrpc; }
   SocketPlace Place() const { return {loop_.context(), loop_, options_.workers}; }
   void OnFrame(const StreamPtr& stream, Result<Frame> frame);
   void OnHello(const StreamPtr& stream, Slice message);
@@ -67,12 +62,11 @@ class PeerTransportImpl final : public PeerTransport {
   void DialAfter(Key key, Duration pause);
   void DialAgain(Key key);
   void Dial(Key key);
-  void DialByGrpc(Key key);
   void OnConnected(Key key, const std::string& address, Result<PeerConnection> connected);
   void DialFailed(Key key, const std::string& address, std::string why);
   void GiveUp(const StreamPtr& dialled, std::string why);
   void Refuse(const StreamPtr& stream, const DecodedHello& hello, const Refusal& why);
-  void LogRefusal(BrokerId peer, const std::string& why);
+  void TurnAwayOlder(const StreamPtr& stream, const PeerHello& hello);
   bool Crosses(const PeerStream& stream, const DecodedHello& hello) const;
   void TakeUp(const StreamPtr& stream, const DecodedHello& hello);
   StreamPtr TakeDown(LaneState& lane);
@@ -90,8 +84,7 @@ class PeerTransportImpl final : public PeerTransport {
   PeerHandler on_peer_;
   std::map<BrokerId, PeerContact> contacts_;
   std::map<Key, LaneState> lanes_;
-  std::set<std::size_t> refusals_logged_;  // hashes of their lines
-  Rarely further_refusals_;
+  RefusalLog refusals_{loop_, log_};
   std::uint64_t dials_ = 0;
 
   std::set<StreamPtr> streams_;  // on sockets of the loop, until their end

@@ -118,7 +118,7 @@ void InstallSender::StartQueued(BrokerId peer) {
   while (!state.queued.empty()) {
     if (state.queued.begin()->first == kMetadataGroup) {
       state.runs.Take({.jobs = 1});
-    } else if (state.running.size() >= state.running_max) {
+    } else if (state.running.size() >= kInstallsPerPeerMax) {
       break;
     } else if (!state.runs.TryTake({.jobs = 1}, {.jobs = kInstallsPerPeerMax})) {
       state.runs.RetryAfter(kRetryInstallStart, [this, peer] { StartSoon(peer); });
@@ -134,15 +134,14 @@ void InstallSender::StartQueued(BrokerId peer) {
 void InstallSender::StartAwaited(BrokerId peer) {
   Peer& state = PeerOf(peer);
   state.look = {};
-  const std::size_t most =
-      state.running_max + (state.running_max == kInstallsPerPeerMax ? kAwaitedInstallsMax : 0);
+  const std::size_t most = kInstallsPerPeerMax + kAwaitedInstallsMax;
   for (std::size_t left = std::min(state.queued.size(), kLookedAtOnce);
        left > 0 && !state.queued.empty() && state.running.size() < most; --left) {
     const auto next = state.queued.upper_bound(state.looked_to);
     state.looked_to = next == state.queued.end() ? *state.queued.begin() : *next;
     Group* group = hooks_.find(state.looked_to.first);
     if (!group || !hooks_.awaited(*group, state.looked_to.second)) continue;
-    if (state.runs.IsReached({.jobs = kInstallsPerPeerMax + kAwaitedInstallsMax})) break;
+    if (state.runs.IsReached({.jobs = most})) break;
     state.runs.Take({.jobs = 1});
     Start(state, state.looked_to);
   }
@@ -310,9 +309,7 @@ void InstallSender::OnAnswer(BrokerId from, const InstallAnswer& answer) {
   Peer& peer = PeerOf(from);
   if (run->answered++ == 0) {
     run->window = std::clamp<std::uint32_t>(answer.window, 1, kInstallWindowChunks);
-    peer.running_max = answer.window > 0 ? kInstallsPerPeerMax : kInstallsPerOlderPeerMax;
     run->source->TakeOffer(answer.offer);
-    if (!peer.queued.empty()) StartSoon(from);
   }
   const ChunkInFlight& answered = run->in_flight.front();
   const Duration took = loop_.Now() - answered.since;
@@ -405,7 +402,6 @@ void InstallSender::OnPeerLost(BrokerId peer, const std::function<bool(GroupId)>
   }
   for (const RunPtr& run : lost) End(run, Fail(ErrorCode::kUnavailable, "the connection was lost"));
   std::erase_if(failures_, [peer](const auto& each) { return each.first.second.broker == peer; });
-  PeerOf(peer).running_max = kInstallsPerOlderPeerMax;  // it may return with another program
 }
 
 void InstallSender::OnGroupGone(GroupId group) {

@@ -1,8 +1,7 @@
 // InstallSender: the leader's half of installs.h. On the manager's loop.
 //
 // 1. A run that loses its stream, its leader or its patience ends, and the core asks for it again.
-// 2. A peer has at most kInstallsPerPeerMax runs beside those that are awaited; one of an earlier
-//    release, which names no window, kInstallsPerOlderPeerMax with one chunk in flight each.
+// 2. A peer has at most kInstallsPerPeerMax runs beside those that are awaited.
 // 3. The runs of a peer share kInstallBytesInFlightMax, in the order in which their chunks were
 //    read. A larger chunk goes alone, so the stream's queue takes every one.
 // 4. Chunks with records wait for the peer's pace (install_pace.h), unless the replica is awaited.
@@ -30,7 +29,6 @@
 namespace kronika::raft {
 
 inline constexpr std::size_t kInstallsPerPeerMax = 32;
-inline constexpr std::size_t kInstallsPerOlderPeerMax = 4;
 inline constexpr std::size_t kInstallBytesInFlightMax = 12 << 20;
 // All runs of a peer may sync their staged files at about the same time.
 inline constexpr Duration kInstallPatience = std::chrono::seconds(30);
@@ -94,7 +92,6 @@ class InstallSender {
 
     std::set<Key> queued;  // the metadata, group 0, stands first
     std::set<Key> running;
-    std::size_t running_max = kInstallsPerOlderPeerMax;
     SharedLimit runs;          // a job for each of `running`
     SharedLimit in_flight;     // bytes
     Queue<RunPtr> paced;       // with a chunk that was read, and waits for its time

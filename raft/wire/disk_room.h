@@ -7,7 +7,7 @@
 namespace kronika::raft {
 
 enum class DiskRoom : std::uint8_t {
-  kUnsaid = 0,      // not known yet, or by a broker whose version does not say it
+  kUnsaid = 0,      // not known yet
   kEnough = 1,      // partitions may be led and written there
   kLow = 2,         // partitions led there take no records
   kNearlyFull = 3,  // replicas there take nothing of leaders elsewhere, either

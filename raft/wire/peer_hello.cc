@@ -49,7 +49,8 @@ void PutRefusal(const Refusal& refusal, wire::Hello& hello) {
 }
 
 Refusal GetRefusal(const wire::Hello& hello) {
-  const bool known = hello.refusal_code() <= std::to_underlying(RefusalCode::kOtherRecovery);
+  const bool known = hello.refusal_code() >= std::to_underlying(RefusalCode::kOther) &&
+                     hello.refusal_code() <= std::to_underlying(RefusalCode::kOtherRecovery);
   Refusal out({ErrorCode::kFenced, ShownRefusal(hello.refusal())},
               known ? static_cast<RefusalCode>(hello.refusal_code()) : RefusalCode::kOther);
   out.generation = {hello.refusal_generation()};
@@ -64,7 +65,7 @@ bool OfSameCluster(const PeerHello& one, const PeerHello& other) {
 }
 
 std::size_t FurtherLinksBetween(const PeerHello& one, const PeerHello& other) {
-  return one.shards && other.shards ? std::max(*one.shards, *other.shards) : 0;
+  return std::max(one.shards, other.shards);
 }
 
 std::string EncodeHello(const PeerHello& self, Lane lane, const std::optional<Refusal>& refusal) {
@@ -91,7 +92,7 @@ std::string EncodeHello(const PeerHello& self, Lane lane, const std::optional<Re
   hello.set_held(self.held);
   hello.set_held_as_copy(self.held_as_copy);
   hello.set_bootstrap(self.bootstrap);
-  if (self.shards) hello.set_loops(static_cast<std::uint32_t>(*self.shards + 1));
+  hello.set_loops(static_cast<std::uint32_t>(self.shards + 1));
   hello.set_checksum(ChecksumOf(hello));
   return hello.SerializeAsString();
 }
@@ -136,6 +137,7 @@ Result<DecodedHello> DecodeHello(const Slice& bytes) {
   out.peer.held_as_copy = hello.held_as_copy();
   out.peer.bootstrap = hello.bootstrap();
   if (hello.loops() > 0) out.peer.shards = hello.loops() - 1;
+  out.is_older = hello.loops() == 0 && hello.bootstrap().empty();
   if (!hello.refusal().empty()) out.refusal = GetRefusal(hello);
   return out;
 }

@@ -35,17 +35,16 @@ struct PeerHello {
   std::uint64_t format_nonce = 0;
   std::uint64_t boot_epoch = 0;
   std::uint64_t process_nonce = 0;
-  Lives lives{};  // of its directory; empty: an older program, which keeps none
-  // The last index of its metadata log; 0: it was not let in yet, or an older program says nothing.
-  std::uint64_t metadata_end = 0;
-  Generation generation{1};                   // of that log (safety rule B14)
-  bool registered = false;                    // that log names this life
+  Lives lives{};                   // of its directory
+  std::uint64_t metadata_end = 0;  // the last index of its metadata log; 0: not let in yet
+  Generation generation{1};        // of that log (safety rule B14)
+  bool registered = false;         // that log names this life
   std::vector<AdmittedDirectory> admitted{};  // safety rule A18
   bool held = false;          // it has another history than the cluster, and takes no stream
   bool held_as_copy = false;  // by `kronika cluster hold`
   // The record of a broker that is not formatted yet. It is answered, but gets no stream.
   std::string bootstrap{};
-  std::optional<std::size_t> shards = std::nullopt;  // none: a release that knows no further links
+  std::size_t shards = 0;  // beside the main one
 };
 
 // By cluster id and founding nonce.
@@ -53,6 +52,12 @@ bool OfSameCluster(const PeerHello& one, const PeerHello& other);
 
 // How many links the two have beside the main one.
 std::size_t FurtherLinksBetween(const PeerHello& one, const PeerHello& other);
+
+// What shows that a peer runs a release from which no rolling upgrade is possible.
+enum class OlderSign : std::uint8_t {
+  kHello,  // its hello, which is of this cluster
+  kHttp2,  // its address answers with HTTP/2: a release that had only gRPC, or else a proxy
+};
 
 // What a transport asks of its broker whenever a stream opens, on the loop: what this life says of
 // itself, and whether a peer is who it claims to be.
@@ -64,12 +69,16 @@ struct Greeting {
   // If set, no stream comes up. Each peer is asked for its hello again and again, one question at a
   // time, so that its answers arrive here in order.
   std::function<void(const PeerHello& answer)> polled = nullptr;
+  // At every attempt, so about once a second while that peer runs. It gets no stream, and the three
+  // functions above never see it. May be null.
+  std::function<void(BrokerId peer, OlderSign sign)> older = nullptr;
 };
 
 struct DecodedHello {
   PeerHello peer;
   Lane lane = Lane::kLiveness;
   std::optional<Refusal> refusal;
+  bool is_older = false;  // see OlderSign
 };
 
 // `refusal`: why the stream is being closed; none in a greeting.

@@ -55,7 +55,7 @@ THREAD_REASON = "a worker is one thread that runs to completion; other threads l
 # Headers that cost seconds in every file that includes them, and tie it to one library: the list of files.
 HEAVY = {
     "gRPC": (r"grpc", ("raft/peers/grpc_streams.cc", "raft/peers/grpc_stream.h", "raft/peers/grpc_stream.cc",
-                       "tests/unit/raft_group/older_brokers_test.cc")),
+                       "tests/unit/raft_group/strangers_test.cc")),
     "RocksDB": (r"rocksdb/", ("wal/rocks_kv.cc", "wal/rocks_guards.h", "wal/rocks_guards.cc")),
     "spdlog": (r"spdlog/", ("base/runtime/spdlog_log.cc",)),
     "yaml-cpp": (r"yaml-cpp/", ("config/yaml.cc", "cmd/cli/terminal/yaml_text.cc")),

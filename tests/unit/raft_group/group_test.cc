@@ -171,12 +171,6 @@ TEST_F(InstallSenderTest, AsManyChunksAreInFlightAsTheReceiverNames) {
   EXPECT_EQ(chunks_.size(), 10U);
 }
 
-TEST_F(InstallSenderTest, ABrokerOfAnEarlierReleaseGetsOneAtATime) {
-  Begin(std::deque<std::size_t>(100, 10));
-  Answer(0);
-  EXPECT_EQ(chunks_.size(), 2U);
-}
-
 // The stream would drop it, in every attempt.
 TEST_F(InstallSenderTest, AChunkBeyondTheBudgetGoesAlone) {
   Begin({10, 10, kInstallBytesInFlightMax + 1, 10});

@@ -51,15 +51,12 @@ TEST(Links, SlotsAreFixedAndSpreadTheFirstPartitionsOfEqualTopics) {
   EXPECT_EQ(groups_of_shard, (std::map<std::size_t, int>{{1, 2}, {2, 2}, {3, 2}, {4, 2}}));
 }
 
-TEST(Links, AHelloDistinguishesNoShardsFromAReleaseThatKnowsNone) {
-  const auto send = [](std::optional<std::size_t> shards) {
+TEST(Links, AHelloCarriesTheNumberOfShards) {
+  const auto send = [](std::size_t shards) {
     return DecodeHello(Slice::CopyOf(EncodeHello({.shards = shards}, Lane::kLiveness)));
   };
   for (const std::size_t count : kCounts) EXPECT_EQ(send(count).value().peer.shards, count);
   EXPECT_FALSE(send(3));
-  const PeerHello older = send(std::nullopt).value().peer;
-  EXPECT_FALSE(older.shards);
-  EXPECT_EQ(FurtherLinksBetween(older, {.shards = 4}), 0U);
 }
 
 TEST(Links, AFrameSaysWhoseJournalItReports) {

@@ -62,16 +62,14 @@ struct End {
   Status Start(std::function<Status(const PeerHello&)> check = [](const PeerHello&) {
     return Status();
   }) {
-    auto made =
-        PeerTransport::Start(loop, log,
-                             {.listen_address = address(),
-                              .self = broker,
-                              .queue_bytes_max = 1 << 20,
-                              .higher_id_waits = higher_id_waits,
-                              .as_earlier_releases = as_earlier_releases,
-                              .choice = choice,
-                              .may_hold_older_brokers = [this] { return may_hold_older_brokers; }},
-                             {.hello = [this] { return Hello(); }, .check = std::move(check)});
+    auto made = PeerTransport::Start(
+        loop, log,
+        {.listen_address = address(),
+         .self = broker,
+         .queue_bytes_max = 1 << 20,
+         .higher_id_waits = higher_id_waits,
+         .choice = choice},
+        {.hello = [this] { return Hello(); }, .check = std::move(check), .older = on_older});
     if (!made) return std::unexpected(made.error());
     transport = std::move(*made);
     transport->SetHandlers(
@@ -92,8 +90,7 @@ struct End {
   const BrokerId broker{1};
   const std::uint16_t port;
   Duration higher_id_waits = std::chrono::milliseconds(300);
-  bool as_earlier_releases = false;
-  bool may_hold_older_brokers = false;
+  std::function<void(BrokerId, OlderSign)> on_older;
   TransportChoice choice = TransportChoice::kSockets;
   AsioLoop loop;
   Lines log;
