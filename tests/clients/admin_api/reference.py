@@ -39,7 +39,7 @@ def route(method, path, operation):
     errors = operation["responses"]["default"]["description"]
     facts = [right, response_of(operation), *([errors] if errors[0].isdigit() else [])]
     rows = [(f"`{each['name']}`", each["in"] + ", required" * (each["required"] and each["in"] == "query"), type_of(each["schema"]),
-             each["description"]) for each in operation["parameters"] if each["name"] != "format"]
+             each["description"]) for each in operation["parameters"] if each["name"] not in {"format", "broker"}]
     if "requestBody" in operation:
         rows.append(("", "body", "string", operation["requestBody"]["description"]))
     parameters = "\n" + table(("parameter", "in", "type", "meaning"), rows) if rows else ""
@@ -68,7 +68,7 @@ def generated_part(document):
     internal = [each for each in operations if each[2]["description"].startswith("Internal: ")]
     rows = [(f"`{method.upper()} {path}`", f"`{operation['x-right']}`", purpose_of(operation)) for method, path, operation in internal]
     return "".join([
-        PAGE_MARKER, "\n## Routes\n", *(route(*each) for each in operations if each not in internal),
+        PAGE_MARKER, "\n## Routes\n\n`{broker}` is a broker's id.\n", *(route(*each) for each in operations if each not in internal),
         "\n## Internal routes\n\nOnly the `kronika` command uses these. Their bodies are specific to the release.\n\n",
         table(("route", "needs", "purpose"), rows),
         "\n## Reports\n", *(report(name, reports) for name in reports)])

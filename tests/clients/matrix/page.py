@@ -29,31 +29,37 @@ def write_table(heading, rows):
 
 
 class Grid:
-    """Clients against what they were tried with. A client is a row, or with `turned` a column."""
+    """Clients against what they were tried with. A client is a row, or with `turned` a column; equal items then share a row."""
 
     def __init__(self, heading, drivers, items, turned=False):
         self.heading, self.drivers, self.items, self.turned = heading, drivers, ["version", *items], turned
 
-    def _turn(self, rows):
-        return list(zip(*rows, strict=True)) if self.turned else rows
-
     def read(self):
         """{client: {item: result}}; the version is an item."""
-        head, *rows = self._turn(read_table(self.heading))
+        table = read_table(self.heading)
+        if self.turned:
+            table = zip(*([item, *results] for items, *results in table for item in items.split(", ")), strict=True)
+        head, *rows = table
         return {row[0]: dict(zip(head[1:], row[1:], strict=True)) for row in rows}
 
     def write(self, found):
         """A client that was not run keeps what the page says."""
         known = self.read() | found
         rows = [[driver.name, *(known.get(driver.name, {}).get(item, "not tried") for item in self.items)] for driver in self.drivers]
-        write_table(self.heading, self._turn([["client", *self.items], *rows]))
+        table = [["client", *self.items], *rows]
+        if self.turned:
+            items = {}
+            for item, *results in zip(*table, strict=True):
+                items.setdefault(tuple(results), []).append(item)
+            table = [[", ".join(equal), *results] for results, equal in items.items()]
+        write_table(self.heading, table)
 
     def differences(self, found):
         """What is wrong with the page, in words. Results are compared only of clients that were run in the page's version."""
         if REWRITE:
             self.write(found)
         page, names = self.read(), [driver.name for driver in self.drivers]
-        if list(page) != names or any(list(told) != self.items for told in page.values()):
+        if list(page) != names or any(set(told) != set(self.items) for told in page.values()):
             return [f"the grid '{self.heading}' has to have the clients {names} and the items {self.items}"]
         out = []
         for driver in self.drivers:
