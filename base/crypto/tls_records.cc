@@ -11,7 +11,6 @@
 #include <cstring>
 
 #include "base/check.h"
-#include "base/copy_bytes.h"
 #include "base/crypto/openssl.h"
 
 namespace kronika {
@@ -163,7 +162,7 @@ Bytes TlsRecords::NextRecord(MutableBytes scratch) {
     piece = piece.subspan(part.size());
     if (piece.empty()) pieces_.pop_back();
     if (part.size() == size) return part;
-    CopyBytes(part, scratch.data() + gathered);
+    std::ranges::copy(part, scratch.data() + gathered);
     gathered += part.size();
   }
   return scratch.first(size);
@@ -173,7 +172,7 @@ Bytes TlsRecords::NextRecord(MutableBytes scratch) {
 bool TlsRecords::AddToOutbox(Bytes bytes) {
   if (outbox_.block.empty()) outbox_.block = Slice::Allocate(kSpareBytes);
   if (bytes.size() > outbox_.block.size() - outbox_.end) return false;
-  CopyBytes(bytes, outbox_.block.mutable_bytes().data() + outbox_.end);
+  std::ranges::copy(bytes, outbox_.block.mutable_bytes().data() + outbox_.end);
   outbox_.end += bytes.size();
   return true;
 }

@@ -4,8 +4,8 @@
 // Pure. Entries of one bucket keep the order that they have here.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,14 +30,10 @@ void ArrangeAsJava(std::vector<Item>& items, std::size_t capacity, HashOf hash_o
   std::size_t buckets = 1;
   while (buckets < capacity) buckets *= 2;
   while (items.size() > buckets * 3 / 4) buckets *= 2;
-  // Not std::stable_sort: clang 19 warns inside that of g++ 12's library.
-  std::multimap<std::size_t, Item> by_bucket;
-  for (Item& item : items) {
+  std::ranges::stable_sort(items, {}, [&](const Item& item) {
     const std::uint32_t hash = hash_of(item);
-    by_bucket.emplace((hash ^ (hash >> 16)) & (buckets - 1), std::move(item));
-  }
-  items.clear();
-  for (auto& [bucket, item] : by_bucket) items.push_back(std::move(item));
+    return (hash ^ (hash >> 16)) & (buckets - 1);
+  });
 }
 
 // `names` in the order of a HashSet.

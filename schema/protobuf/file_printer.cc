@@ -12,7 +12,6 @@
 #include <climits>
 #include <functional>
 #include <map>
-#include <numeric>
 #include <tuple>
 #include <vector>
 
@@ -140,22 +139,6 @@ std::string DefaultText(const pb::FieldDescriptor& field) {
   return declaration.default_value();
 }
 
-template <class T, class Key>
-std::vector<T> SortedBy(const std::vector<T>& items, Key key) {
-  // Equal keys keep their order. clang refuses the stable_sort of libstdc++ 12.
-  std::vector<std::size_t> order(items.size());
-  std::iota(order.begin(), order.end(), std::size_t{0});
-  std::ranges::sort(order, [&](std::size_t one, std::size_t other) {
-    const auto first = std::invoke(key, items[one]);
-    const auto second = std::invoke(key, items[other]);
-    return first < second || (!(second < first) && one < other);
-  });
-  std::vector<T> out;
-  out.reserve(items.size());
-  for (const std::size_t at : order) out.push_back(items[at]);
-  return out;
-}
-
 bool IsDroppedByConfluent(const std::string& option) {
   const std::string_view name = std::string_view(option).substr(0, option.find(' '));
   if (name.starts_with('(')) return !name.starts_with("(confluent.");
@@ -217,12 +200,14 @@ class FilePrinter {
   }
 
   template <class T, class Key>
-  std::vector<T> Ordered(const std::vector<T>& items, Key key) const {
-    return style_.order >= DeclarationOrder::kSorted ? SortedBy(items, key) : items;
+  std::vector<T> Ordered(std::vector<T> items, Key key) const {
+    if (style_.order >= DeclarationOrder::kSorted) std::ranges::stable_sort(items, {}, key);
+    return items;
   }
   template <class T, class Key>
-  std::vector<T> Grouped(const std::vector<T>& items, Key key) const {
-    return style_.order == DeclarationOrder::kGrouped ? SortedBy(items, key) : items;
+  std::vector<T> Grouped(std::vector<T> items, Key key) const {
+    if (style_.order == DeclarationOrder::kGrouped) std::ranges::stable_sort(items, {}, key);
+    return items;
   }
   Fields InOrder(const Fields& fields) const {
     const auto kind = [](const pb::FieldDescriptor* field) {

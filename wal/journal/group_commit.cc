@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/copy_bytes.h"
 #include "base/crc32c.h"
 
 namespace kronika::wal {
@@ -32,11 +31,11 @@ std::uint32_t StoreRecord(const JournalRecord& record, std::byte* to) {
     const Bytes payload = record.entry.payload.bytes();
     if (record.entry.crc == crc32c::kUnknown)
       return CopyWithChecksum(crc, payload, to + kEntryHeaderBytes);
-    CopyBytes(payload, to + kEntryHeaderBytes);
+    std::ranges::copy(payload, to + kEntryHeaderBytes);
     return crc32c::Extend(crc, payload, record.entry.crc);
   }
   EncodeRecordHeader(record.kind, 0, record.group, to);
-  CopyBytes(AsBytes(record.body), to + kRecordHeaderBytes);
+  std::ranges::copy(AsBytes(record.body), to + kRecordHeaderBytes);
   return crc32c::Value({to, record.size()});
 }
 

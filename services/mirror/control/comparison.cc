@@ -349,15 +349,6 @@ Status CompareSettings(const Sides& sides, Differences& out) {
 
 }  // namespace
 
-// Not std::stable_sort: clang 19 warns inside that of g++ 12's library.
-Differences SortedByKind(Differences differences) {
-  std::multimap<decltype(Difference::kind), Difference> by_kind;
-  for (Difference& each : differences) by_kind.emplace(each.kind, std::move(each));
-  differences.clear();
-  for (auto& [kind, each] : by_kind) differences.push_back(std::move(each));
-  return differences;
-}
-
 Differences CompareLogs(const Sides& sides) {
   Differences out;
   for (const broker::MirrorTopicReport& topic : sides.copy->topics) {
@@ -386,7 +377,8 @@ Result<Differences> Compare(const Sides& sides) {
   if (sides.settings != nullptr && sides.only.empty()) KRONIKA_TRY(CompareSettings(sides, out));
   if (sides.settings != nullptr && sides.settings->uncopied_denials)
     AddMissingDenyRules(sides, *sides.settings->uncopied_denials, out);
-  return SortedByKind(std::move(out));
+  std::ranges::stable_sort(out, {}, &Difference::kind);
+  return out;
 }
 
 GroupOffsets FindOffsetsOnlyHere(const Sides& sides) {

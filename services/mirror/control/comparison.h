@@ -51,9 +51,6 @@ Differences CompareLogs(const Sides& sides);
 void CompareAcls(const Sides& sides, const client::Acls& wanted, Differences& out);
 void AddMissingDenyRules(const Sides& sides, const client::Acls& uncopied, Differences& out);
 
-// Those of one kind keep their order.
-Differences SortedByKind(Differences differences);
-
 // The offsets here that the source lacks, in topics that it still has and that are being mirrored.
 // They include the -1 with which a link closes a group.
 GroupOffsets FindOffsetsOnlyHere(const Sides& sides);

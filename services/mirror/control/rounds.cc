@@ -164,7 +164,7 @@ Status Rounds::CompareAfterCopy(Session& session, const client::ClusterInfo& sou
   KRONIKA_ASSIGN(auto found, Compare(sides));
   std::erase_if(differences_, [&](const Difference& each) { return !IsUnread(each.kind, sides); });
   std::ranges::move(found, std::back_inserter(differences_));
-  differences_ = SortedByKind(std::move(differences_));
+  std::ranges::stable_sort(differences_, {}, &Difference::kind);
   return {};
 }
 
