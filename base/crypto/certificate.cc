@@ -114,6 +114,8 @@ std::int64_t MsOf(const ASN1_TIME* time) {
 void AddAlternativeName(const GENERAL_NAME& name, Certificate& out) {
   if (name.type == GEN_DNS || name.type == GEN_URI) {
     const auto text = BytesOf(name.d.ia5);
+    // A resolver would read a DNS name only up to a zero byte.
+    if (name.type == GEN_DNS && std::ranges::contains(text, 0)) return;
     (name.type == GEN_DNS ? out.hosts : out.uris).emplace_back(text.begin(), text.end());
   } else if (name.type == GEN_IPADD) {
     const auto address = BytesOf(name.d.ip);
@@ -139,6 +141,13 @@ Certificate DescribeCertificate(const X509& certificate) {
   for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i)
     AddAlternativeName(*sk_GENERAL_NAME_value(names.get(), i), out);
   return out;
+}
+
+bool IsValidFor(X509& certificate, const std::string& host) {
+  const int as_address = X509_check_ip_asc(&certificate, host.c_str(), 0);  // negative: it is none
+  if (as_address >= 0) return as_address == 1;
+  return X509_check_host(&certificate, host.c_str(), host.size(),
+                         X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS, nullptr) == 1;
 }
 
 std::string CertificateTime(std::int64_t ms) {

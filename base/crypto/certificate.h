@@ -22,6 +22,8 @@ struct Certificate {
 
 // Any thread.
 Certificate DescribeCertificate(const x509_st& certificate);
+// For a name or an IP address, by the rules of a handshake: no wildcard for a part of a label.
+bool IsValidFor(x509_st& certificate, const std::string& host);
 // "2031-05-01 12:00:00 UTC".
 std::string CertificateTime(std::int64_t ms);
 

@@ -269,10 +269,7 @@ Status TlsContext::Trust(const std::string& pem, const std::string& name) {
 
 bool TlsContext::Names(const std::string& host) const {
   X509* const own = SSL_CTX_get0_certificate(context_);
-  if (own == nullptr) return false;
-  const int as_address = X509_check_ip_asc(own, host.c_str(), 0);  // negative: it is none
-  return (as_address >= 0 ? as_address
-                          : X509_check_host(own, host.c_str(), host.size(), 0, nullptr)) == 1;
+  return own != nullptr && IsValidFor(*own, host);
 }
 
 bool TlsContext::TrustsAllOf(const TlsContext& earlier) const {

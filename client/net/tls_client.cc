@@ -1,15 +1,13 @@
 // See tls_client.h.
 #include "client/net/tls_client.h"
 
-#include <arpa/inet.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <array>
 #include <memory>
-#include <vector>
 
+#include "base/crypto/certificate.h"
 #include "base/crypto/openssl.h"
 #include "base/net/host_addresses.h"
 #include "client/net/key_store.h"
@@ -46,31 +44,6 @@ std::string WhyRefused(int alert, bool has_certificate) {
   return "the broker rejected the TLS handshake" + cause +
          "if it requires a client certificate (mTLS), specify one in ssl.keystore.location of "
          "--command-config";
-}
-
-// Its DNS names and IP addresses.
-std::vector<std::string> AlternativeNamesOf(const X509* certificate) {
-  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(
-      static_cast<GENERAL_NAMES*>(
-          X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
-      &GENERAL_NAMES_free);
-  std::vector<std::string> out;
-  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    int type = 0;
-    const void* value = GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), i), &type);
-    if (type != GEN_DNS && type != GEN_IPADD) continue;
-    const auto* text = static_cast<const ASN1_STRING*>(value);
-    const std::string bytes(reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
-                            static_cast<std::size_t>(ASN1_STRING_length(text)));
-    std::array<char, INET6_ADDRSTRLEN> address{};
-    if (type == GEN_DNS) {
-      if (!bytes.contains('\0')) out.push_back(bytes);
-    } else if (bytes.size() == sizeof(in_addr) || bytes.size() == sizeof(in6_addr)) {
-      out.emplace_back(::inet_ntop(bytes.size() == sizeof(in_addr) ? AF_INET : AF_INET6,
-                                   bytes.data(), address.data(), address.size()));
-    }
-  }
-  return out;
 }
 
 }  // namespace
@@ -141,14 +114,10 @@ Result<bool> TlsChannel::Handshake() {
 
 Status TlsChannel::CheckNamesThisMachine() const {
   X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
-  const auto is_named = [certificate](const std::string& host) {
-    return X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
-           X509_check_host(certificate, host.c_str(), host.size(),
-                           X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS, nullptr) == 1;
-  };
+  const auto is_named = [&](const std::string& host) { return IsValidFor(*certificate, host); };
   if (certificate != nullptr &&
       (is_named(host_) || is_named("localhost") || std::ranges::any_of(OwnHostNames(), is_named) ||
-       std::ranges::any_of(AlternativeNamesOf(certificate), IsThisMachine)))
+       std::ranges::any_of(DescribeCertificate(*certificate).hosts, IsThisMachine)))
     return {};
   return Fail(ErrorCode::kDenied,
               "the broker's certificate is not valid for " + host_ +

@@ -3,18 +3,14 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <ifaddrs.h>
-#include <net/if.h>
-#include <netdb.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <csignal>
-#include <set>
 
 #include "base/disk/read_file.h"
+#include "base/net/host_addresses.h"
 #include "base/rng.h"
 #include "base/text/split.h"
 #include "cmd/cli/small_files.h"
@@ -46,28 +42,6 @@ std::string ChrootOf(std::string_view connect) {
   return std::string(connect);
 }
 
-// Empty unless it is an IP address.
-std::string NumericHostOf(const sockaddr* address) {
-  if (address == nullptr) return "";
-  std::array<char, NI_MAXHOST> text{};
-  const socklen_t size = address->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
-  const int failed =
-      getnameinfo(address, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
-  return failed == 0 ? text.data() : "";
-}
-
-// Those under which other containers reach this one.
-std::set<std::string> AddressesOfThisContainer() {
-  std::set<std::string> out;
-  ifaddrs* interfaces = nullptr;
-  if (getifaddrs(&interfaces) != 0) return out;
-  for (const ifaddrs* each = interfaces; each != nullptr; each = each->ifa_next) {
-    if ((each->ifa_flags & IFF_LOOPBACK) == 0) out.insert(NumericHostOf(each->ifa_addr));
-  }
-  freeifaddrs(interfaces);
-  return out;
-}
-
 // Ordered by how long an empty broker 1 waits for it.
 enum class ZooKeeperPlace : std::uint8_t {
   kNowhere,      // the file has none any more, or only the stand-in on localhost
@@ -77,16 +51,13 @@ enum class ZooKeeperPlace : std::uint8_t {
 
 ZooKeeperPlace LocateZooKeeper(std::string_view server) {
   const std::string host(server.substr(0, server.find(':')));
-  addrinfo* found = nullptr;
-  if (host == "localhost" || host == "127.0.0.1" || host == "0.0.0.0" ||
-      getaddrinfo(host.c_str(), nullptr, nullptr, &found) != 0)
+  if (host == "localhost" || host == "127.0.0.1" || host == "0.0.0.0")
     return ZooKeeperPlace::kNowhere;
-  const std::string address = NumericHostOf(found->ai_addr);
-  freeaddrinfo(found);
+  const std::vector<std::string> found = AddressesOf(host);
+  if (found.empty()) return ZooKeeperPlace::kNowhere;
   // On the host's network, the host's own name often stands for 127.0.1.1.
   const bool is_name = host.find_first_not_of("0123456789.") != std::string::npos;
-  const bool is_own = (is_name && (address.starts_with("127.") || address == "::1")) ||
-                      AddressesOfThisContainer().contains(address);
+  const bool is_own = found[0].starts_with("127.") ? is_name : IsThisMachine(found[0]);
   return is_own ? ZooKeeperPlace::kOwnAddress : ZooKeeperPlace::kOtherAddress;
 }
 
