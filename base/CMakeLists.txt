@@ -1,12 +1,13 @@
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(URING REQUIRED IMPORTED_TARGET liburing)
 find_package(OpenSSL 3 REQUIRED)
+find_path(UTF8CPP_INCLUDE_DIR utf8cpp/utf8.h REQUIRED)
 kronika_library(kronika_base
   DEPS PkgConfig::ISAL PkgConfig::URING OpenSSL::SSL OpenSSL::Crypto Threads::Threads re2::re2 ${CMAKE_DL_LIBS})
 kronika_sources(kronika_base
   error.cc check.cc loop.cc scope.cc mailbox.cc ids.cc buffer.cc rng.cc log.cc crc32c.cc planted.cc crypto/siphash.cc crypto/scram.cc crypto/secret.cc
   disk/error_policy.cc disk/lock_file.cc disk/files.cc disk/read_file.cc net/host_addresses.cc net/host_port.cc net/frame_reader.cc net/kept_block.cc
-  text/utf8.cc text/base64.cc text/text_encoding.cc text/re2_syntax.cc text/query.cc text/normal_path.cc limits/shared_limit.cc)
+  text/utf8.cc text/base64.cc text/re2_syntax.cc text/query.cc text/normal_path.cc limits/shared_limit.cc)
 
 # Certificates and TLS contexts.
 kronika_sources(kronika_base UNIT tls_and_s3

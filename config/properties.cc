@@ -1,6 +1,8 @@
 // See properties.h.
 #include "config/properties.h"
 
+#include <utf8cpp/utf8.h>
+
 #include <charconv>
 #include <utility>
 
@@ -9,22 +11,8 @@
 namespace kronika::config {
 namespace {
 
-constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 constexpr std::string_view kBlanks = " \t\f";
 constexpr std::string_view kLineEnds = "\r\n";
-
-void AppendUtf8(std::string& out, std::uint32_t point) {
-  if (point < 0x80) {
-    out += static_cast<char>(point);
-  } else if (point < 0x800) {
-    out += static_cast<char>(0xC0 | (point >> 6));
-    out += static_cast<char>(0x80 | (point & 0x3F));
-  } else {
-    out += static_cast<char>(0xE0 | (point >> 12));
-    out += static_cast<char>(0x80 | ((point >> 6) & 0x3F));
-    out += static_cast<char>(0x80 | (point & 0x3F));
-  }
-}
 
 // Takes what stands behind a backslash.
 void TakeEscape(std::string_view& text, std::string& out) {
@@ -37,7 +25,8 @@ void TakeEscape(std::string_view& text, std::string& out) {
   const char* const end = hex.data() + hex.size();
   if (letter == 'u' && hex.size() == 4 && std::from_chars(hex.data(), end, point, 16).ptr == end) {
     text.remove_prefix(4);
-    return AppendUtf8(out, point);
+    utf8::unchecked::append(point, std::back_inserter(out));
+    return;
   }
   const auto named = kNamed.find(letter);
   out += named == std::string_view::npos ? letter : kMeant[named];
@@ -101,7 +90,6 @@ std::size_t EndOfName(std::string_view line) {
 
 Properties ParseProperties(std::string_view text) {
   Properties out;
-  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   while (!(text = TakeBlanks(text, " \t\f\r\n")).empty()) {
     const std::string whole = TakeLine(text);
     std::string_view line = whole;

@@ -1,8 +1,8 @@
 // Java's properties files, as Apache Kafka's servers, clients and tools have them.
 //
 // Pure but for reading the file. Understood are comments (# and !), separators (=, : or blanks),
-// lines that go on behind a backslash, the escapes \t \n \r \f \uXXXX, a byte order mark, and any
-// line ends. Of a name that is given twice the last value counts, as in Java.
+// lines that go on behind a backslash, the escapes \t \n \r \f \uXXXX, and any line ends.
+// Of a name that is given twice the last value counts, as in Java.
 #pragma once
 
 #include <map>

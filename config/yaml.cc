@@ -60,14 +60,6 @@ Status CheckPlain(const YAML::Node& node, std::string_view name) {
   return Refuse(name, node.Mark(), fmt::format("'{}': {}", node.Scalar(), advice));
 }
 
-// Line ends of old Macs, which the library takes for blanks: all would be one line.
-std::string WithLineFeeds(std::string_view text) {
-  std::string out(text);
-  const bool bytes = out.find('\0') == std::string::npos;  // no UTF-16
-  if (bytes && out.find('\n') == std::string::npos) std::ranges::replace(out, '\r', '\n');
-  return out;
-}
-
 // Follows the parser without building a tree, and notes what would make the tree grow without end.
 class GrowthCheck : public YAML::EventHandler {
  public:
@@ -226,7 +218,7 @@ Status ReadPair(const std::pair<YAML::Node, YAML::Node>& pair, std::string_view 
 }  // namespace
 
 Result<RawOptions> ReadYaml(std::string_view text, std::string_view name) {
-  const std::string content = WithLineFeeds(text);
+  const std::string content(text);
   // The library reports by exceptions; they end here.
   try {
     KRONIKA_ASSIGN(const auto loaded, LoadOne(content, name));

@@ -88,7 +88,9 @@ install_into() {
   # Not stripped: the stack trace of a crash takes its files and lines from the program.
   "$objcopy" --compress-debug-sections=zlib "$prefix/bin/kronika"
   install -D -m 644 /usr/share/doc/libgcc-s1/copyright "$prefix/share/doc/kronika/licences/gcc"  # for libbacktrace
-  install -m 644 "$sysroot/usr/share/doc/libvalijson-dev/copyright" "$prefix/share/doc/kronika/licences/valijson"
+  for name in valijson utfcpp; do  # these have only headers
+    install -m 644 "$sysroot/usr/share/doc/lib$name-dev/copyright" "$prefix/share/doc/kronika/licences/$name"
+  done
   listed="$(libraries "${@:3}")"
   for name in "${@:3}"; do [[ $listed == *"$name => "* ]] || die "$name is not installed; deploy/setup.sh installs it"; done
   while read -r name _ path _; do

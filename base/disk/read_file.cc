@@ -13,7 +13,7 @@
 
 #include "base/descriptor.h"
 #include "base/disk/error_policy.h"
-#include "base/text/text_encoding.h"
+#include "base/text/utf8.h"
 
 namespace kronika {
 namespace {
@@ -79,11 +79,19 @@ Result<std::string> ReadToEnd(int descriptor, const std::string& name, ReadLimit
   }
 }
 
-Result<std::string> Decoded(Result<std::string> bytes, const std::string& name) {
+Result<std::string> TextOfFile(Result<std::string> bytes, const std::string& name) {
   if (!bytes) return bytes;
-  auto text = DecodeText(std::move(*bytes));
-  if (!text) text.error().where = name;
-  return text;
+  const auto unmarked = WithoutByteOrderMark(*bytes);
+  if (!unmarked) return Fail(unmarked.error().code, unmarked.error().text, name);
+  std::string text = std::move(bytes->erase(0, bytes->size() - unmarked->size()));
+  if (!text.contains('\n')) std::ranges::replace(text, '\r', '\n');
+  const auto zero = std::ranges::find(text, '\0');
+  if (zero == text.end()) return text;
+  return Fail(ErrorCode::kInvalidArgument,
+              fmt::format("line {} has a zero byte, so this is not a text file, or it is UTF-16; "
+                          "save it as UTF-8",
+                          std::count(text.begin(), zero, '\n') + 1),
+              name);
 }
 
 }  // namespace
@@ -97,12 +105,12 @@ Result<std::string> ReadFileBytes(const std::string& path, ReadLimits limits) {
 }
 
 Result<std::string> ReadTextFile(const std::string& path, ReadLimits limits) {
-  return Decoded(ReadFileBytes(path, limits), path);
+  return TextOfFile(ReadFileBytes(path, limits), path);
 }
 
 Result<std::string> ReadStandardInput(ReadLimits limits) {
   const std::string name = "the standard input";
-  return Decoded(ReadToEnd(STDIN_FILENO, name, limits), name);
+  return TextOfFile(ReadToEnd(STDIN_FILENO, name, limits), name);
 }
 
 }  // namespace kronika

@@ -20,7 +20,8 @@ struct ReadLimits {
 };
 
 Result<std::string> ReadFileBytes(const std::string& path, ReadLimits limits = {});
-// ReadFileBytes(), then DecodeText().
+// Without a byte order mark. In a text without any line feed, carriage returns become line feeds.
+// Other bytes stay as they are; a zero is refused.
 Result<std::string> ReadTextFile(const std::string& path, ReadLimits limits = {});
 // The same for the standard input.
 Result<std::string> ReadStandardInput(ReadLimits limits = {});

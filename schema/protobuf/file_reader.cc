@@ -85,9 +85,8 @@ void FindSpelledEntries(const pb::DescriptorProto& message, const std::string& s
 }  // namespace
 
 Result<ProtoSource> ReadProtoFile(std::string_view text) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   constexpr std::string_view kBlanks = " \t\r\n";
-  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  KRONIKA_ASSIGN(text, WithoutByteOrderMark(text));
   const std::size_t first = text.find_first_not_of(kBlanks);
   if (first == std::string_view::npos)
     return Fail(ErrorCode::kInvalidArgument, "the schema is empty");

@@ -84,7 +84,7 @@ class Everyday(ClusterTest):
         topic = self.made("texts")
         clients.kcat(self.cluster.bootstrap, "-P", "-t", topic, "-p", "0", stdin="plain\n")
         path = self.cluster.dir / "saved.txt"
-        path.write_bytes("käse\r\nbrot\r\n".encode("utf-16"))
+        path.write_bytes("käse\r\nbrot\r\n".encode("utf-8-sig"))
         with path.open("rb") as file:
             subprocess.run([BINARY, "topic", "produce", topic, "-b", self.cluster.bootstrap], stdin=file, check=True, timeout=60)
         path.write_bytes(b"\xff\x00\x01")

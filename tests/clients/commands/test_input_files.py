@@ -73,7 +73,7 @@ class InputFiles(unittest.TestCase):
     def test_errors_in_json_have_a_position(self):
         for text, cause in (('{"partitions":' + "[" * 400_000 + "]" * 400_000 + "}", "line 1, column 1014: nested deeper"),
                             ('{"partitions": [\n  {"topic": "a"},\n]}', "line 3, column 1: syntax error"),
-                            ('{"partitions":\r [1e999]}'.encode("utf-16"), "line 2, column 8: number overflow"),
+                            ('{"partitions":\r [1e999]}'.encode("utf-8-sig"), "line 2, column 8: number overflow"),
                             ("", "line 1, column 1"),
                             ('{"partitions": [{"topic": "a", "partition": 0, "offset": 0}, {}]}', "entry 2: {} lacks")):
             with self.subTest(cause):
@@ -98,13 +98,15 @@ class InputFiles(unittest.TestCase):
 
     def test_a_server_properties_means_the_same_however_it_is_saved(self):
         for name, encoding, end in (("server.properties", "utf-8", "\n"), ("SERVER.PROPERTIES", "utf-8-sig", "\r"),
-                                    ("a.properties", "utf-16", "\r\n"), ("b.properties", "utf-16-be", "\n"),
-                                    ("c.properties", "utf-32", "\n")):
+                                    ("a.properties", "utf-8-sig", "\r\n")):
             with self.subTest(name):
                 text = PROPERTIES.replace("\n", end)
                 self.assertEqual("", run([BINARY, "config", "check", self.file(name, text.encode(encoding))]).stderr)
                 wrong = self.file(name, (text + "num.partitions=zw\u00f6lf").encode(encoding))
                 self.assertIn("num.partitions: 'zw\u00f6lf' is not", self.refusal(f"config check {wrong}"))
+        for encoding in ("utf-16", "utf-16-be", "utf-32"):
+            wide = self.file("wide.properties", PROPERTIES.encode(encoding))
+            self.assertRegex(self.refusal(f"config check {wide}"), "wide.properties.*UTF-16.*as UTF-8")
 
 
 if __name__ == "__main__":

@@ -101,7 +101,7 @@ class Configs(CommandTest):
     def test_files_as_people_save_them(self):
         text = self.cluster.properties().read_text()
         spread = text.replace(" username", " \\\n\tusername").replace(" password", " \\\n  password")
-        for saved in ("\ufeff" + spread.replace("\n", "\r\n"), text.replace('"', "'"), text.encode("utf-16"),
+        for saved in ("\ufeff" + spread.replace("\n", "\r\n"), text.replace('"', "'"),
                       text.replace("=", " = ").replace("\n", "  \n\n# note\n"),
                       text.replace("SASL_SSL", "sasl_ssl").replace(";", "")):
             self.call("user list", config=self.file(saved))

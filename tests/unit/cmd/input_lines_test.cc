@@ -42,15 +42,16 @@ TEST(InputLines, AreTheSameHoweverTheTextWasSaved) {
   const Read windows = ReadAll("k\u00e4se\r\n\r\n\U0001F600 b\r\n");
   EXPECT_EQ(windows.lines, kLines);
   EXPECT_NE(windows.notices.find("carriage return"), std::string::npos);
-  const std::string little = "\xFF\xFEk\0\xE4\0s\0e\0\r\0\n\0\n\0\x3D\xD8\0\xDE \0b\0"s;
-  EXPECT_EQ(ReadAll(little).lines, kLines);
-  const std::string big = "\xFE\xFF\0k\0\xE4\0s\0e\0\n\0\n\xD8\x3D\xDE\0\0 \0b\0\n"s;
-  EXPECT_EQ(ReadAll(big).lines, kLines);
+  EXPECT_TRUE(ReadAll("\uFEFF").lines.empty());
+  EXPECT_EQ(ReadAll("\uFEFF\n\uFEFF").lines, (std::vector<std::string>{"", "\uFEFF"}));
 }
 
-TEST(InputLines, Utf32IsRefused) {
-  EXPECT_TRUE(ReadAll("\xFF\xFE\0\0k\0\0\0\n\0\0\0"s).failed);
-  EXPECT_TRUE(ReadAll("\0\0\xFE\xFF\0\0\0k\0\0\0\n"s).failed);
+TEST(InputLines, Utf16AndUtf32AreRefusedBeforeAnyLine) {
+  for (const std::string& bytes :
+       {"\xFF\xFEk\0\n\0"s, "\xFE\xFF\0k\0\n"s, "\0\0\xFE\xFF\0\0\0k\0\0\0\n"s}) {
+    const Read read = ReadAll(bytes);
+    EXPECT_TRUE(read.failed && read.lines.empty());
+  }
 }
 
 TEST(InputLines, CarriageReturnsAloneAreWarnedOf) {
@@ -71,7 +72,6 @@ TEST(InputLines, OtherBytesStayAsTheyAre) {
   EXPECT_EQ(ReadAll("\xFF").lines, std::vector<std::string>{"\xFF"});
   EXPECT_EQ(ReadAll("a\0b\n"s).lines, std::vector<std::string>{"a\0b"s});
   EXPECT_TRUE(ReadAll("").lines.empty());
-  EXPECT_TRUE(ReadAll("\xFF\xFE\0\xDC\n\0"s).failed) << "half a character";
 }
 
 }  // namespace

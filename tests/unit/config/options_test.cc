@@ -141,14 +141,10 @@ TEST(Options, WhatPeoplesProgramsMakeOfAFile) {
     return options ? options->rack : options.error().Describe();
   };
   const std::string lines = "node_id: 2\ndata_dir: /tmp/k\nrack: n\xC3\xB6rd\n";
-  std::string returns = lines, old_mac = lines, utf16 = "\xFF\xFE";
+  std::string returns = lines;
   for (std::size_t at = 0; (at = returns.find('\n', at)) != returns.npos; at += 2)
     returns.insert(at, "\r");
-  std::ranges::replace(old_mac, '\n', '\r');
-  for (const char c : std::string("node_id: 2\ndata_dir: /tmp/k\nrack: n\xF6rd\n"))
-    utf16 += {c, '\0'};
-  for (const std::string& text : {lines, returns, old_mac, "\xEF\xBB\xBF" + lines, utf16})
-    EXPECT_EQ(rack(text), "n\xC3\xB6rd") << text;
+  for (const std::string& text : {lines, returns}) EXPECT_EQ(rack(text), "n\xC3\xB6rd") << text;
 }
 
 TEST(Options, WhatWouldBeMisreadIsRefused) {

@@ -13,9 +13,7 @@ TEST(Properties, TakesEverySeparatorAndComment) {
 
 TEST(Properties, TakesFilesAsOtherSystemsSaveThem) {
   const Properties expected = {{"a", "1"}, {"b", "2"}};
-  EXPECT_EQ(ParseProperties("\xEF\xBB\xBF"
-                            "a=1\r\nb=2\r\n"),
-            expected);
+  EXPECT_EQ(ParseProperties("a=1\r\nb=2\r\n"), expected);
   EXPECT_EQ(ParseProperties("a=1\rb=2"), expected);
 }
 
