@@ -2,6 +2,7 @@
 #include "broker/kafka/dispatcher.h"
 
 #include <algorithm>
+#include <concepts>
 #include <functional>
 #include <utility>
 
@@ -17,25 +18,27 @@
 namespace kronika::broker {
 namespace {
 
-using Serve = Status (*)(const Services&, const RequestContext&, Slice body, ReplyPath& path);
-using ServeTable = std::array<Serve, DispatcherStats::kKeys>;
+template <class Given>
+using Serve = Status (*)(const Given&, const RequestContext&, Slice body, ReplyPath& path);
 
-// An advertised API without a handler does not compile.
-consteval ServeTable MakeTable() {
+// By API key, the handlers that take `Given`. An advertised API without a handler does not compile.
+template <class Given>
+consteval auto MakeTable() {
   kafka::RequireHandlers(kafka::AdvertisedRequests{});
-  ServeTable table = {};
+  std::array<Serve<Given>, DispatcherStats::kKeys> table = {};
   kafka::ForEachRequest(kafka::AdvertisedRequests{}, [&table]<class Request>() {
     using Handler = kafka::Handler<Request>;
-    table.at(static_cast<std::size_t>(Handler::kKey)) = &Handler::Serve;
+    if constexpr (std::same_as<typename Handler::Given, Given>)
+      table.at(static_cast<std::size_t>(Handler::kKey)) = &Handler::Serve;
   });
   return table;
 }
 
-constexpr ServeTable kServe = MakeTable();
-
-Serve FindServe(std::int16_t key) {
+template <class Given>
+Serve<Given> FindServe(std::int16_t key) {
+  static constexpr auto kTable = MakeTable<Given>();
   const auto at = static_cast<std::size_t>(static_cast<std::uint16_t>(key));
-  return at < kServe.size() ? kServe[at] : nullptr;
+  return at < kTable.size() ? kTable[at] : nullptr;
 }
 
 // The quota that a request waits for beside that of its time, or else that one.
@@ -67,6 +70,10 @@ net::Completion HoldingAnswer(net::Completion done) {
 }
 
 }  // namespace
+
+bool IsRecordApi(std::int16_t api_key) {
+  return FindServe<RecordServices>(api_key) != nullptr;
+}
 
 void Dispatcher::Handle(const net::Peer& peer, Slice frame, net::Completion done) {
   if (UsesSasl(peer.protocol))
@@ -193,8 +200,11 @@ void Dispatcher::Run(const net::Peer& peer, Accepted& request) {
     request.context.lease = std::make_shared<net::FetchLease>(fetch_memory_, reader);
     request.path.lease = request.context.lease;
   }
-  const Serve serve = FindServe(std::to_underlying(request.api));
-  const auto served = serve(services_, request.context, std::move(request.body), request.path);
+  const std::int16_t key = std::to_underlying(request.api);
+  const auto run = [&]<class Given>(const Given& given) {
+    return FindServe<Given>(key)(given, request.context, std::move(request.body), request.path);
+  };
+  const Status served = IsRecordApi(key) ? run(services_) : run(services());
   if (!served) CloseMalformed(peer, served.error().Describe(), request.path);
 }
 
@@ -215,7 +225,9 @@ std::optional<Dispatcher::Accepted> Dispatcher::ReadHeader(
     return std::nullopt;
   }
   const kafka::ApiInfo* api = kafka::FindApi(key);
-  if (api == nullptr || FindServe(key) == nullptr || !api->serve.Contains(version)) {
+  const bool has_handler =
+      IsRecordApi(key) || (of_main_loop_ && FindServe<Services>(key) != nullptr);
+  if (api == nullptr || !has_handler || !api->serve.Contains(version)) {
     Refuse(peer, key, std::move(path));
     return std::nullopt;
   }

@@ -55,11 +55,17 @@ struct ClientIdentity {
   SharedActivity activity;
 };
 
+// Whether its handler takes only RecordServices, so that a network loop can serve it.
+bool IsRecordApi(std::int16_t api_key);
+
 class Dispatcher final : public net::RequestSink {
  public:
   static constexpr std::size_t kRefusalsLoggedMax = 1000;
 
-  explicit Dispatcher(const Services& services) : services_(services) {}
+  explicit Dispatcher(const Services& services)
+      : services_(services), of_main_loop_(std::make_unique<const Services>(services)) {}
+  // Of a network loop. It refuses all but Produce and Fetch.
+  explicit Dispatcher(RecordServices services) : services_(std::move(services)) {}
 
   // As User:ANONYMOUS, for the simulator. Listeners go through login/logins.h.
   void Handle(const net::Peer& peer, Slice frame, net::Completion done) override;
@@ -94,7 +100,8 @@ class Dispatcher final : public net::RequestSink {
   const ClientQuotas& quotas() const { return quotas_; }
   const ClientTelemetry& telemetry() const { return telemetry_; }
   TopicTraffic& traffic() { return traffic_; }
-  const Services& services() const { return services_; }
+  // Only on the main loop.
+  const Services& services() const { return *of_main_loop_; }
 
  private:
   struct Accepted {
@@ -115,7 +122,8 @@ class Dispatcher final : public net::RequestSink {
   void Refuse(const net::Peer& peer, std::int16_t key, ReplyPath path);
   void CloseMalformed(const net::Peer& peer, const std::string& why, ReplyPath& path);
 
-  const Services services_;
+  const RecordServices services_;
+  const std::unique_ptr<const Services> of_main_loop_;  // null on a network loop
   ClientQuotas quotas_{*services_.loop, *services_.metadata, services_.quota_budgets};
   const std::shared_ptr<net::FetchMemory> fetch_memory_ =
       std::make_shared<net::FetchMemory>(*services_.loop, services_.fetch_memory_bytes);
@@ -126,7 +134,8 @@ class Dispatcher final : public net::RequestSink {
   DispatcherStats stats_;
   const std::shared_ptr<ErrorCounts> errors_ = std::make_shared<ErrorCounts>();
   TopicTraffic traffic_;
-  ClientTelemetry telemetry_{*services_.loop, services_.telemetry_memory_bytes};
+  ClientTelemetry telemetry_{*services_.loop,
+                             of_main_loop_ ? of_main_loop_->telemetry_memory_bytes : 0};
   StalledOffsetsWatch stalled_offsets_{*services_.loop};
 };
 

@@ -5,6 +5,12 @@
 
 namespace kronika::broker {
 
+ShardId ShardOf(GroupId group, const metadata::PartitionRef& place, std::size_t shards,
+                bool was_in_main) {
+  if (place) return ShardOf(*place.topic, *place.partition, shards);
+  return group == kMetadataGroup || was_in_main ? kMainShard : raft::ShardOfGroup(group, shards);
+}
+
 ShardId ShardMap::Of(const PartitionId& partition) const {
   if (size_ == 1) return kMainShard;
   const auto topic = image_()->FindStoredTopic(partition.topic);
@@ -14,9 +20,7 @@ ShardId ShardMap::Of(const PartitionId& partition) const {
 }
 
 ShardId ShardMap::Of(GroupId group) const {
-  if (size_ == 1 || group == kMetadataGroup) return kMainShard;
-  const metadata::PartitionRef place = image_()->FindGroup(group);
-  return place ? Of(*place.topic, *place.partition) : raft::ShardOfGroup(group, size_ - 1);
+  return size_ == 1 ? kMainShard : ShardOf(group, image_()->FindGroup(group), size_ - 1, false);
 }
 
 }  // namespace kronika::broker

@@ -39,6 +39,10 @@ inline ShardId ShardOf(const metadata::Topic& topic, const metadata::Partition& 
   return shards == 0 || topic.internal() ? kMainShard : raft::ShardOfGroup(partition.group, shards);
 }
 
+// `place` is what an image says of the group. If it has none, `was_in_main` decides.
+ShardId ShardOf(GroupId group, const metadata::PartitionRef& place, std::size_t shards,
+                bool was_in_main);
+
 // Which shard has a partition. The answer depends on the number of shards and the group's id alone.
 class ShardMap {
  public:

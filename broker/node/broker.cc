@@ -388,46 +388,46 @@ BrokerId Broker::ControllerId() const {
 }
 
 Services Broker::MakeServices() {
-  auto prefer = [routed = seams_.routed_files](const std::string& folder, DataDirId dir) {
+  Services out{
+      {{.broker = config_.self.broker,
+        .log = &seams_.log,
+        .settings = settings_,
+        .fetch_memory_bytes = config_.fetch_memory_bytes / (1 + shards_->network().size())},
+       &seams_.loop,
+       leadership_.get(),
+       leadership_.get(),
+       shards_->all().To<ShardServices>(std::mem_fn(&Shard::services)),
+       &shards_->wait_lists(),
+       audit_.get(),
+       recent_rights_.get()}};
+  out.admin = admin_.get();
+  out.creator = creator_.get();
+  out.groups = group_coordinator_.get();
+  out.transactions = &transaction_parts_->transactions;
+  out.confirmer = &transaction_parts_->confirmer;
+  out.share_calls = &share_parts_->calls;
+  out.share_sessions = &share_parts_->sessions;
+  out.data_dirs = [this] { return data_dirs_.Report(*Image(), config_.self.broker); };
+  out.prefer_data_dir = [routed = seams_.routed_files](const std::string& folder, DataDirId dir) {
     if (routed != nullptr) routed->placements()->Prefer(folder, dir);
   };
-  return {.broker = config_.self.broker,
-          .loop = &seams_.loop,
-          .log = &seams_.log,
-          .metadata = leadership_.get(),
-          .leadership = leadership_.get(),
-          .shards = shards_->all().To<ShardServices>(std::mem_fn(&Shard::services)),
-          .wait_lists = &shards_->wait_lists(),
-          .admin = admin_.get(),
-          .creator = creator_.get(),
-          .groups = group_coordinator_.get(),
-          .transactions = &transaction_parts_->transactions,
-          .confirmer = &transaction_parts_->confirmer,
-          .share_calls = &share_parts_->calls,
-          .share_sessions = &share_parts_->sessions,
-          .data_dirs = [this] { return data_dirs_.Report(*Image(), config_.self.broker); },
-          .prefer_data_dir = prefer,
-          .catch_ups = AskForCatchUps(shards_->all()),
-          .settings = settings_,
-          .logins = config_.logins,
-          .topic_defaults = config_.topic_defaults,
-          .broker_configs = config_.broker_defaults,
-          .node_configs = config_.node_configs,
-          .audit = audit_.get(),
-          .recent_rights = recent_rights_.get(),
-          .metadata_age = [this] { return MetadataAge(); },
-          .replicas_differing = [this] { return shards_->Sum(&ShardStatus::replicas_differing); },
-          .replicas_damaged = [this] { return shards_->Sum(&ShardStatus::replicas_damaged); },
-          .is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); },
-          .is_new_group =
-              [this](GroupId group, Duration age) {
-                return leadership_->new_groups().WasCreatedAfter(group, seams_.loop.Now() + -age);
-              },
-          .health_warnings = [this] { return FindHealthWarnings(*this); },
-          .fetch_memory_bytes = config_.fetch_memory_bytes / (1 + shards_->network().size()),
-          .telemetry_memory_bytes = config_.telemetry_memory_bytes,
-          .token_secret = config_.token_secret,
-          .agreed_wall_ms = [this] { return groups_->AgreedWallMs(); }};
+  out.catch_ups = AskForCatchUps(shards_->all());
+  out.logins = config_.logins;
+  out.topic_defaults = config_.topic_defaults;
+  out.broker_configs = config_.broker_defaults;
+  out.node_configs = config_.node_configs;
+  out.metadata_age = [this] { return MetadataAge(); };
+  out.replicas_differing = [this] { return shards_->Sum(&ShardStatus::replicas_differing); };
+  out.replicas_damaged = [this] { return shards_->Sum(&ShardStatus::replicas_damaged); };
+  out.is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); };
+  out.is_new_group = [this](GroupId group, Duration age) {
+    return leadership_->new_groups().WasCreatedAfter(group, seams_.loop.Now() + -age);
+  };
+  out.health_warnings = [this] { return FindHealthWarnings(*this); };
+  out.telemetry_memory_bytes = config_.telemetry_memory_bytes;
+  out.token_secret = config_.token_secret;
+  out.agreed_wall_ms = [this] { return groups_->AgreedWallMs(); };
+  return out;
 }
 
 }  // namespace kronika::broker

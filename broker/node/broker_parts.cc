@@ -244,22 +244,25 @@ MainParts Broker::MainPartsFor(ShardId shard) {
   auto report_relief = [this, shard](const ReliefRound& round) {
     leader_parts_->relief.OnRound(shard, round);
   };
-  return {.on_fatal = CallAcross(main, [this](const Error& error) { Fatal(error); }),
-          .report_wish = CallAcross(main, report_wish),
-          .report_divergence = CallAcross(main, on_diverged),
-          .guard = RemoteTo(main, *deletion_guard_),
-          .schemas = RemoteTo(main, std::as_const(config_.schema_source)),
-          .wait_lists = RemoteTo(main, shards_->wait_lists()),
-          .status = shards_->StatusOf(shard),
-          .shares = RemoteTo(main, *share_parts_),
-          .calls = RemoteTo(main, groups_->calls()),
-          .report_relief = CallAcross(main, report_relief),
-          .scrub_progress = scrub_->progress().LinkTo(shard, main),
-          .mirrors = {main, [this]() -> BrokerMirrors& { return *leader_parts_->mirrors; }},
-          .shard_count = shards_->all().size(),
-          .groups = RemoteTo(main, *groups_),
-          .folders = shards_->folders(),
-          .release_folder = shards_->FolderReleaseOf(shard)};
+  return {
+      .on_fatal = CallAcross(main, [this](const Error& error) { Fatal(error); }),
+      .report_wish = CallAcross(main, report_wish),
+      .report_divergence = CallAcross(main, on_diverged),
+      .guard = RemoteTo(main, *deletion_guard_),
+      .schemas = RemoteTo(main, std::as_const(config_.schema_source)),
+      .wait_lists = RemoteTo(main, shards_->wait_lists()),
+      .confirmer = {main,
+                    [this]() -> TransactionConfirmer& { return transaction_parts_->confirmer; }},
+      .status = shards_->StatusOf(shard),
+      .shares = RemoteTo(main, *share_parts_),
+      .calls = RemoteTo(main, groups_->calls()),
+      .report_relief = CallAcross(main, report_relief),
+      .scrub_progress = scrub_->progress().LinkTo(shard, main),
+      .mirrors = {main, [this]() -> BrokerMirrors& { return *leader_parts_->mirrors; }},
+      .shard_count = shards_->all().size(),
+      .groups = RemoteTo(main, *groups_),
+      .folders = shards_->folders(),
+      .release_folder = shards_->FolderReleaseOf(shard)};
 }
 
 MainShardHooks Broker::MakeMainShardHooks() {

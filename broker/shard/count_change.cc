@@ -87,8 +87,7 @@ void CountChange::OnOldOpened() {
 
 std::string CountChange::TakeGroup(ShardId old_shard, GroupId group, wal::RecoveredLog log) {
   const metadata::PartitionRef place = environment_.image->FindGroup(group);
-  ShardId shard = old_shard == kMainShard ? kMainShard : raft::ShardOfGroup(group, to_.shards);
-  if (place) shard = ShardOf(*place.topic, *place.partition, to_.shards);
+  const ShardId shard = ShardOf(group, place, to_.shards, old_shard == kMainShard);
   // Such a group may be placed here again, in another shard than the one that had its removal.
   if (log.removed && group >= environment_.image->next_group)
     return "is newer than the last checkpoint";

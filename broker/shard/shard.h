@@ -72,6 +72,7 @@ struct MainParts {
   Remote<DeletionGuard> guard;
   Remote<const FindSchemaSource> schemas;
   Remote<WaitLists> wait_lists;
+  Remote<TransactionConfirmer> confirmer;
   Remote<ShardStatus> status;
   Remote<ShareParts> shares;
   Remote<raft::Calls> calls;

@@ -48,7 +48,7 @@ void EmitNeed(Code& out, const Schema& schema, const Need& need) {
 }
 
 std::string AdmitOf(const Schema& schema) {
-  return Cat("bool Admit(const Services& services, const RequestContext& context, ",
+  return Cat("bool Admit(const RecordServices& services, const RequestContext& context, ",
              RequestOf(schema), "& request, Reply<kafka::", schema.name, "Response>& reply)");
 }
 
@@ -73,7 +73,7 @@ std::string EmitAdmitHeader(const std::vector<Schema>& schemas) {
   Code head;
   head.Line(kNeedsBanner).Line("#pragma once").Line();
   head.Line("#include \"broker/kafka/request/request.h\"")
-      .Line("#include \"broker/kafka/request/services.h\"");
+      .Line("#include \"broker/kafka/request/record_services.h\"");
   head.Line("#include \"proto/kafka/advertised.h\"");
   Code body;
   body.Line("// Takes out of `request` what is denied. False: it is answered already.");

@@ -1,9 +1,10 @@
-// The handlers, one per advertised API; each is defined in the file of broker/kafka/api that has
-// its key in the name.
+// The handlers, one per advertised API; each is defined in the file of broker/kafka/api or
+// broker/kafka/records that has its key in the name.
 //
-// Called on the broker's loop. Serve() decodes the body and hands the request to the API's handler.
-// An error means that the body does not decode: `path` is then unused, and the dispatcher closes
-// the connection. The compiler refuses an advertised API that is missing here
+// A handler that is given Services runs on the main loop, and one that is given RecordServices on
+// any loop that serves clients. Serve() decodes the body and hands the request to the handler. An
+// error means that the body does not decode: `path` is then unused, and the dispatcher closes the
+// connection. The compiler refuses an advertised API that is missing here
 // (proto/kafka/request_list.h).
 #pragma once
 
@@ -24,16 +25,18 @@ void AnswerUnknownApiVersions(ReplyPath path);
 
 namespace kronika::kafka {
 
-#define KRONIKA_HANDLES(Api)                                                                     \
-  template <>                                                                                    \
-  struct Handler<Api##Request> {                                                                 \
-    static constexpr ApiKey kKey = ApiKey::k##Api;                                               \
-    static Status Serve(const broker::Services& services, const broker::RequestContext& context, \
-                        Slice body, broker::ReplyPath& path);                                    \
+#define KRONIKA_HANDLES_WITH(Api, Type)                                                           \
+  template <>                                                                                     \
+  struct Handler<Api##Request> {                                                                  \
+    using Given = broker::Type;                                                                   \
+    static constexpr ApiKey kKey = ApiKey::k##Api;                                                \
+    static Status Serve(const Given& services, const broker::RequestContext& context, Slice body, \
+                        broker::ReplyPath& path);                                                 \
   }
+#define KRONIKA_HANDLES(Api) KRONIKA_HANDLES_WITH(Api, Services)
 
-KRONIKA_HANDLES(Produce);
-KRONIKA_HANDLES(Fetch);
+KRONIKA_HANDLES_WITH(Produce, RecordServices);
+KRONIKA_HANDLES_WITH(Fetch, RecordServices);
 KRONIKA_HANDLES(ListOffsets);
 KRONIKA_HANDLES(Metadata);
 KRONIKA_HANDLES(OffsetCommit);
@@ -103,5 +106,6 @@ KRONIKA_HANDLES(AlterShareGroupOffsets);
 KRONIKA_HANDLES(DeleteShareGroupOffsets);
 
 #undef KRONIKA_HANDLES
+#undef KRONIKA_HANDLES_WITH
 
 }  // namespace kronika::kafka

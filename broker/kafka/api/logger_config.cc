@@ -38,12 +38,10 @@ std::expected<NamedLevel, ChangeOutcome> WantedLevel(const metadata::ConfigChang
 // A level above INFO hides audit lines, so the line of this change is written at INFO.
 void SetRootLevel(const Services& services, const metadata::Caller& caller, NamedLevel wanted) {
   services.set_log_level(LogLevel::kInfo);
-  if (services.audit) {
-    services.audit->Write(AuditEvent::kChange,
-                          {{"principal", caller.principal},
-                           {"address", caller.address},
-                           {"change", fmt::format("log level {}", wanted.name)}});
-  }
+  services.audit->Write(AuditEvent::kChange,
+                        {{"principal", caller.principal},
+                         {"address", caller.address},
+                         {"change", fmt::format("log level {}", wanted.name)}});
   services.set_log_level(wanted.level);
 }
 

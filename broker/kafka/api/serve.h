@@ -1,4 +1,4 @@
-// What the files of broker/kafka/api share.
+// What the files of broker/kafka/api and broker/kafka/records share.
 #pragma once
 
 #include <algorithm>
@@ -34,13 +34,17 @@ MutationQuota MutationQuotaOf(const Services& services, const RequestContext& co
           IsPermissiveMutation(Request::kApiKey, context.version)};
 }
 
+// Services or RecordServices.
 template <class Request>
-using Handle = void (*)(const Services&, const RequestContext&, Allowed<Request>,
+using GivenTo = kafka::Handler<Request>::Given;
+
+template <class Request>
+using Handle = void (*)(const GivenTo<Request>&, const RequestContext&, Allowed<Request>,
                         Reply<typename Request::Response>);
 
 // Decodes `body`, and gives `handle` what the gate lets through, if the cluster has the feature.
 template <class Request>
-Status ServeDecoded(const Services& services, const RequestContext& context, Slice body,
+Status ServeDecoded(const GivenTo<Request>& services, const RequestContext& context, Slice body,
                     ReplyPath& path, Handle<Request> handle) {
   KRONIKA_ASSIGN(auto request, Request::Decode(std::move(body), context.version));
   Reply<typename Request::Response> reply(std::move(path));
@@ -60,7 +64,7 @@ Status ServeDecoded(const Services& services, const RequestContext& context, Sli
 // Defines the Serve() of an API through its handler function.
 #define KRONIKA_SERVE_WITH(Api, handle)                                                          \
   ::kronika::Status kronika::kafka::Handler<kronika::kafka::Api##Request>::Serve(                \
-      const broker::Services& services, const broker::RequestContext& context, Slice body,       \
+      const Given& services, const broker::RequestContext& context, Slice body,                  \
       broker::ReplyPath& path) {                                                                 \
     return broker::ServeDecoded<Api##Request>(services, context, std::move(body), path, handle); \
   }

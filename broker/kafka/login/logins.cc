@@ -35,7 +35,7 @@ void Logins::OnClosed(const net::Peer& peer) {
 }
 
 bool Logins::Serves(const net::Peer& peer, std::int16_t api_key) {
-  return network_ == nullptr || !NetworkLoop::IsServedApi(api_key) || !network_->CanTake(peer.id) ||
+  return network_ == nullptr || !IsRecordApi(api_key) || !network_->CanTake(peer.id) ||
          dispatcher_.HasGivenUp(peer.id) || !LoginOf(peer);
 }
 

@@ -64,7 +64,7 @@ void SaslSession::Handle(Slice frame, net::Completion done) {
 }
 
 bool SaslSession::MayLogInAgain() const {
-  return expires_ && (!renewed_ || Now() - *renewed_ >= kRenewalIntervalMin);
+  return login_.expires && (!renewed_ || Now() - *renewed_ >= kRenewalIntervalMin);
 }
 
 // A handshake that begins no new login gets ILLEGAL_SASL_STATE from its handler.
@@ -75,7 +75,7 @@ void SaslSession::HandleWhileOpen(Slice frame, net::Completion done) {
     return Handshake(std::move(frame));
   }
   if (is_expired()) return done(net::Outcome::Close(End("the session expired")));
-  dispatcher_.HandleAs(caller_, peer_, std::move(frame), std::move(done));
+  dispatcher_.HandleAs(login_.caller, peer_, std::move(frame), std::move(done));
 }
 
 template <class Request>
@@ -105,7 +105,7 @@ void SaslSession::Handshake(Slice frame) {
         kafka::EncodeResponse(response, path_.correlation_id, path_.version),
         "authentication failed"));
   }
-  if (caller_ != nullptr && mechanism_ != before) {
+  if (login_.caller != nullptr && mechanism_ != before) {
     TraceFailure("the session began with another mechanism");
     refusal_ = "Cannot change the SASL mechanism during re-authentication";
   }
@@ -171,22 +171,22 @@ void SaslSession::Accept(ExchangeStep step) {
     TraceFailure(why, step.credential.user);
     return Refuse("");
   }
-  if (caller_ != nullptr && step.credential.user != credential_.user) {
+  if (login_.caller != nullptr && step.credential.user != credential_.user) {
     TraceFailure("the session began with another user", step.credential.user);
     return Refuse("Cannot change principals during re-authentication");
   }
   credential_ = std::move(step.credential);
-  caller_ = realm_.CallerOf(PrincipalOf(credential_.user), peer_, credential_);
+  login_.caller = realm_.CallerOf(PrincipalOf(credential_.user), peer_, credential_);
   why_revoked_ = {};
   exchange_.reset();
   const std::int64_t lifetime_ms = LifetimeMs(credential_);
-  expires_.reset();
-  if (lifetime_ms > 0) expires_ = Now() + milliseconds(lifetime_ms);
+  login_.expires.reset();
+  if (lifetime_ms > 0) login_.expires = Now() + milliseconds(lifetime_ms);
   realm_.Trace(AuditEvent::kLogin, peer_,
-               {.principal = caller_->principal,
+               {.principal = login_.caller->principal,
                 .mechanism = mechanism_,
                 .token = TokenIdOf(credential_),
-                .admitted = caller_.get()});
+                .admitted = login_.caller.get()});
   net::Outcome outcome = Message(step.reply, lifetime_ms);
   // The client speaks last in GSSAPI, and would take an empty frame for its next response.
   if (bare_messages_ && mechanism_ == "GSSAPI") outcome = {.bare = true};
@@ -231,7 +231,7 @@ void SaslSession::Refuse(const std::string& text) {
   if (text.empty()) {
     response.error_message = fmt::format(
         "Authentication failed during {} due to invalid credentials with SASL mechanism {}",
-        caller_ != nullptr ? "re-authentication" : "authentication", mechanism_);
+        login_.caller != nullptr ? "re-authentication" : "authentication", mechanism_);
   }
   dispatcher_.CountError(ApiKey::kSaslAuthenticate, response.error_code);
   EndAfterDelay(
@@ -260,11 +260,12 @@ void SaslSession::Answer(State next, net::Outcome outcome) {
 }
 
 void SaslSession::Review(bool changed) {
-  if (caller_ == nullptr) return;
+  if (login_.caller == nullptr) return;
   // A delegation token also ends with time: its expiry may have been moved forward.
   if ((changed || credential_.delegation) && why_revoked_.empty()) {
     why_revoked_ = realm_.WhyRevoked(credential_);
-    if (credential_.token && credential_.token->groups != caller_->groups && realm_.HasUserGroups())
+    if (credential_.token && credential_.token->groups != login_.caller->groups &&
+        realm_.HasUserGroups())
       why_revoked_ = "the cluster was upgraded, and the token's groups count from the next login";
     revoked_ = Now();
   }
@@ -277,7 +278,7 @@ void SaslSession::Review(bool changed) {
 std::string SaslSession::End(std::string_view reason) {
   state_ = State::kEnded;
   realm_.Trace(AuditEvent::kSessionEnded, peer_,
-               {.principal = caller_->principal,
+               {.principal = login_.caller->principal,
                 .mechanism = mechanism_,
                 .reason = reason,
                 .token = TokenIdOf(credential_)});

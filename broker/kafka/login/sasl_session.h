@@ -39,11 +39,11 @@ class SaslSession : public std::enable_shared_from_this<SaslSession> {
   // Once a second. `changed`: users or signing keys may be others than at the last call.
   void Review(bool changed);
 
-  bool is_expired() const { return expires_ && Now() > *expires_; }
+  bool is_expired() const { return login_.IsExpired(Now()); }
   // Nothing, unless the dispatcher would get a request now.
   std::optional<Login> login() const {
     if (state_ != State::kOpen || is_expired()) return std::nullopt;
-    return Login{caller_, expires_};
+    return login_;
   }
 
  private:
@@ -83,9 +83,8 @@ class SaslSession : public std::enable_shared_from_this<SaslSession> {
   TimerId delay_;
 
   // The last login that succeeded.
-  CallerPtr caller_;
+  Login login_;
   Credential credential_;
-  std::optional<Instant> expires_;
   std::optional<Instant> renewed_;
   std::string_view why_revoked_;
   Instant revoked_;

@@ -37,13 +37,11 @@ class NetworkLoop final : public net::RequestSink {
  public:
   static constexpr Duration kMainSilenceMax = std::chrono::seconds(5);
 
-  static bool IsServedApi(std::int16_t api_key);
-
   NetworkLoop(Loop& loop, SharedView& shared, std::size_t shards)
       : loop_(loop), view_(shared), map_(shards, [this] { return view_.Image(); }) {}
 
   // On the main loop, before the first connection. `main` are that loop's services.
-  void Serve(const Services& main, std::vector<Remote<ShardServices>> shards);
+  void Serve(const RecordServices& main, std::vector<Remote<ShardServices>> shards);
   void Admit(std::uint64_t connection, Login login, ClientIdentity client);
   void OnMainLoopHeard(std::set<BrokerId> live);
   // A fetch that waits is answered with what there is.

@@ -26,7 +26,7 @@ void NetworkLoops::Add(Loop& loop, const Mailbox::Delay& delay,
   }
 }
 
-void NetworkLoops::Serve(const Services& services) {
+void NetworkLoops::Serve(const RecordServices& services) {
   if (members_.empty()) return;
   for (const Member& member : members_) member.loop->Serve(services, member.shards);
   is_serving_ = true;

@@ -44,7 +44,7 @@ class NetworkLoops {
   // During the start. `shards` begins with the main one.
   void Add(Loop& loop, const Mailbox::Delay& delay, const std::vector<ShardAddress>& shards);
   // Once, before the first connection.
-  void Serve(const Services& services);
+  void Serve(const RecordServices& services);
   // Before the shards are destroyed, and after the network loops have stopped.
   void Abandon();
 

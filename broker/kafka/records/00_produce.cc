@@ -26,15 +26,12 @@
 #include <vector>
 
 #include "base/planted.h"
-#include "broker/controller/topic_creator.h"
-#include "broker/kafka/api/features.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/api/time_limit.h"
 #include "broker/kafka/records/shard/shard_append.h"
 #include "broker/kafka/request/lookup.h"
 #include "broker/model/topic_traffic.h"
 #include "metadata/configs/topic_configs.h"
-#include "metadata/image/format_version.h"
 #include "wal/record_batch.h"
 
 namespace kronika::broker {
@@ -79,7 +76,7 @@ std::set<PartitionName> RepeatedPartitions(const ProduceRequest& request) {
 // A request under way. Held by the callbacks of its questions to the shards.
 class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
  public:
-  ProduceCall(const Services& services, RequestContext context, const ProduceRequest& request,
+  ProduceCall(const RecordServices& services, RequestContext context, const ProduceRequest& request,
               Reply<ProduceResponse> reply)
       : services_(services),
         context_(std::move(context)),
@@ -179,8 +176,10 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     } else if (data.condition) {
       refusal = RefuseCondition(out.is_transactional);
       out.expected_end = data.condition->expected_end;
-    } else if (out.is_transactional) {
-      refusal = RefuseTransactional(has_transactional_id);
+    } else if (out.is_transactional && !has_transactional_id) {
+      refusal =
+          AppendResult{.error = KafkaError::kTransactionalIdAuthorizationFailed,
+                       .text = "a transactional batch needs a transactional id in its request"};
     }
     if (refusal) out.refusal = std::make_unique<AppendResult>(*std::move(refusal));
   }
@@ -202,8 +201,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                     .version = context_.version,
                     .timeout_ms = request.timeout_ms,
                     .connection = context_.connection_id,
-                    .transactional_id = std::string(request.transactional_id.value_or("")),
-                    .confirmer = services_.confirmer};
+                    .transactional_id = std::string(request.transactional_id.value_or(""))};
     if (acks_ == Acks::kNone) {
       out.timeout_ms = std::max(request.timeout_ms, kUnacknowledgedWaitMs);
     } else {
@@ -238,29 +236,13 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                         .text = "a conditional append needs acks=all, and cannot be transactional"};
   }
 
-  std::optional<AppendResult> RefuseRestore(const metadata::Topic& topic,
-                                            std::string_view mark) const {
-    const Status known =
-        NeedsFormatVersion(*services_.metadata->Image(), metadata::kVersionOfRestore);
-    if (!known)
-      return AppendResult{.error = KafkaError::kUnsupportedVersion, .text = known.error().text};
+  static std::optional<AppendResult> RefuseRestore(const metadata::Topic& topic,
+                                                   std::string_view mark) {
     const std::string* own = topic.Config(metadata::kRestoreConfig);
     if (own && *own == mark) return std::nullopt;
     return AppendResult{
         .error = KafkaError::kPolicyViolation,
         .text = "the topic was not created by this restore, or its restore is already complete"};
-  }
-
-  std::optional<AppendResult> RefuseTransactional(bool has_id) const {
-    if (!has_id) {
-      return AppendResult{.error = KafkaError::kTransactionalIdAuthorizationFailed,
-                          .text = "a transactional batch needs a transactional id in its request"};
-    }
-    // The producer got its epoch from a broker that has the feature, so this one soon has it, too.
-    if (auto missing = MissingFeature(services_, Feature::kTransactions))
-      return AppendResult{.error = KafkaError::kNotEnoughReplicas,
-                          .text = std::move(missing->text)};
-    return std::nullopt;
   }
 
   // What can be seen without the partition; the batch is the partition's to check.
@@ -270,7 +252,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
       return by_id() ? KafkaError::kUnknownTopicId : KafkaError::kUnknownTopicOrPartition;
     if (topic->internal()) {
       // One unreadable record about a transaction would fence every replica (SAFETY T2).
-      const bool about_transactions = in_transaction || topic->name == kTransactionTopic;
+      const bool about_transactions = in_transaction || topic->name == kafka::kTransactionTopic;
       if (context_.client_id != kAdminClientId || about_transactions)
         return KafkaError::kInvalidTopicException;
     }
@@ -321,7 +303,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     reply_.Nothing();
   }
 
-  const Services& services_;
+  const RecordServices& services_;
   const RequestContext context_;
   const Acks acks_;
   Reply<ProduceResponse> reply_;
@@ -338,7 +320,7 @@ bool IsAcks(std::int16_t acks) {
   return acks >= -1 && acks <= 1;
 }
 
-void Answer(const Services& services, const RequestContext& context,
+void Answer(const RecordServices& services, const RequestContext& context,
             Allowed<ProduceRequest> request, Reply<ProduceResponse> reply) {
   if (const auto throttle = context.throttle.lock()) {
     throttle->Charge(metadata::QuotaType::kProduce, static_cast<double>(context.request_bytes));

@@ -36,7 +36,7 @@ void Refuse(KafkaError error, Reply<FetchResponse>& reply) {
 }
 
 // The session goes on: the request names what changed.
-void AnswerNews(const Services& services, const RequestContext& context,
+void AnswerNews(const RecordServices& services, const RequestContext& context,
                 const FetchRequest& request, Reply<FetchResponse> reply) {
   std::shared_ptr<FetchSession>& kept = context.connection->fetch_session;
   if (!kept || kept->id() != request.session_id) {
@@ -51,8 +51,8 @@ void AnswerNews(const Services& services, const RequestContext& context,
 
 // Epochs above 0 continue a session. The others are whole requests: -1 ends the session that is
 // named, 0 wishes for a new one as well.
-void Answer(const Services& services, const RequestContext& context, Allowed<FetchRequest> request,
-            Reply<FetchResponse> reply) {
+void Answer(const RecordServices& services, const RequestContext& context,
+            Allowed<FetchRequest> request, Reply<FetchResponse> reply) {
   if (request->session_epoch > 0) return AnswerNews(services, context, *request, std::move(reply));
   std::shared_ptr<FetchSession>& kept = context.connection->fetch_session;
   if (kept && kept->id() == request->session_id) kept.reset();

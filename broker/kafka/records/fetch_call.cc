@@ -48,7 +48,7 @@ const rights::Right& RightOf(const kafka::FetchRequest& request) {
 
 // Of a partition whose topic id is gone, while its session remembers the name. `successor` is the
 // topic that has the name now, if any.
-KafkaError ErrorOfDeleted(const Services& services, const metadata::TopicPtr& successor,
+KafkaError ErrorOfDeleted(const RecordServices& services, const metadata::TopicPtr& successor,
                           std::int32_t partition) {
   if (!successor || !HasPartition(*successor, partition))
     return KafkaError::kUnknownTopicOrPartition;
@@ -73,7 +73,7 @@ std::uint64_t RecordsIn(const Slices& batches) {
 
 }  // namespace
 
-void FetchCall::Start(const Services& services, const RequestContext& context,
+void FetchCall::Start(const RecordServices& services, const RequestContext& context,
                       const kafka::FetchRequest& request, std::shared_ptr<FetchSession> session,
                       Reply<kafka::FetchResponse> reply) {
   const auto call = std::make_shared<FetchCall>(services, context, request, std::move(reply));
@@ -92,7 +92,7 @@ void FetchCall::Start(const Services& services, const RequestContext& context,
   call->ReadAll();
 }
 
-FetchCall::FetchCall(const Services& services, const RequestContext& context,
+FetchCall::FetchCall(const RecordServices& services, const RequestContext& context,
                      const kafka::FetchRequest& request, Reply<kafka::FetchResponse> reply)
     : services_(services),
       context_(context),

@@ -30,8 +30,8 @@
 #include <vector>
 
 #include "broker/kafka/records/fetch_round.h"
+#include "broker/kafka/request/record_services.h"
 #include "broker/kafka/request/request.h"
-#include "broker/kafka/request/services.h"
 #include "broker/kafka/rights/access.h"
 #include "broker/partition/waiting/wait_list.h"
 #include "proto/kafka/fetch.h"
@@ -44,11 +44,11 @@ class FetchCall final : public std::enable_shared_from_this<FetchCall>, public F
  public:
   // `request` is not needed any more when this returns. `session` is null, or was opened or changed
   // by it. `reply` is not used once the connection is gone.
-  static void Start(const Services& services, const RequestContext& context,
+  static void Start(const RecordServices& services, const RequestContext& context,
                     const kafka::FetchRequest& request, std::shared_ptr<FetchSession> session,
                     Reply<kafka::FetchResponse> reply);
 
-  FetchCall(const Services& services, const RequestContext& context,
+  FetchCall(const RecordServices& services, const RequestContext& context,
             const kafka::FetchRequest& request, Reply<kafka::FetchResponse> reply);
 
  private:
@@ -114,7 +114,7 @@ class FetchCall final : public std::enable_shared_from_this<FetchCall>, public F
   void Finish();
   void Drop();
 
-  const Services& services_;
+  const RecordServices& services_;
   const RequestContext context_;
   const std::shared_ptr<FetchTurns> turns_;  // a read may outlast the connection
   SessionUse session_;

@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "broker/kafka/records/shard/shard_read.h"
+#include "broker/kafka/request/record_services.h"
 #include "broker/kafka/request/request.h"
-#include "broker/kafka/request/services.h"
 
 namespace kronika::broker {
 
@@ -37,7 +37,7 @@ class FetchRound {
     ~Owner() = default;
   };
 
-  FetchRound(const Services& services, const RequestContext& context)
+  FetchRound(const RecordServices& services, const RequestContext& context)
       : services_(services), context_(context) {}
 
   // The last round has ended, and its records were dropped.
@@ -71,7 +71,7 @@ class FetchRound {
   void ReadAlone(const std::shared_ptr<Owner>& owner, const Item& item, ReadOutcome& outcome);
   void Take(Owner& owner, const Item& item, ReadOutcome& outcome);
 
-  const Services& services_;
+  const RecordServices& services_;
   const RequestContext& context_;
   ReadRules rules_;
   std::vector<Item> items_;

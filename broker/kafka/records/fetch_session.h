@@ -27,7 +27,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "broker/kafka/request/services.h"
+#include "broker/kafka/request/record_services.h"
 #include "broker/kafka/rights/access.h"
 #include "proto/kafka/fetch.h"
 

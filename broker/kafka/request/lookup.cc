@@ -34,11 +34,11 @@ const metadata::Listener* FindListener(const metadata::Image& image, BrokerId br
   return found != nullptr && found->registered ? found->FindListener(listener) : nullptr;
 }
 
-bool IsLive(const Services& services, BrokerId broker) {
+bool IsLive(const RecordServices& services, BrokerId broker) {
   return broker == services.broker || services.leadership->IsLive(broker);
 }
 
-DescribedPartition DescribePartition(const Services& services, const metadata::Image& image,
+DescribedPartition DescribePartition(const RecordServices& services, const metadata::Image& image,
                                      std::string_view listener, const metadata::Topic& topic,
                                      const metadata::Partition& partition) {
   const PartitionLeadership led = services.leadership->Find(topic.id, partition.number);
@@ -68,8 +68,8 @@ bool HasPartition(const metadata::Topic& topic, std::int32_t partition) {
   return partition >= 0 && static_cast<std::size_t>(partition) < topic.partitions.size();
 }
 
-std::vector<BrokerId> OtherBrokersInRack(const Services& services, const RequestContext& context,
-                                         std::string_view rack) {
+std::vector<BrokerId> OtherBrokersInRack(const RecordServices& services,
+                                         const RequestContext& context, std::string_view rack) {
   std::vector<BrokerId> out;
   if (rack.empty() || !services.settings.reads_in_rack) return out;
   const auto image = services.metadata->Image();

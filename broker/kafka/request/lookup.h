@@ -1,15 +1,15 @@
 // What several handlers look up: topics, replicas, leaders and where clients reach them.
 //
-// The request's loop; pure over Services and one image.
+// The request's loop; pure over RecordServices and one image.
 #pragma once
 
 #include <cstdint>
 #include <string_view>
 #include <vector>
 
+#include "broker/kafka/request/record_services.h"
 #include "broker/kafka/request/repeats.h"
 #include "broker/kafka/request/request.h"
-#include "broker/kafka/request/services.h"
 
 namespace kronika::broker {
 
@@ -25,7 +25,7 @@ inline constexpr std::int32_t kTopicOperations = 0x0DF8;
 inline constexpr std::int32_t kClusterOperations = 0x1FA0;
 
 // This broker counts itself live: it is answering.
-bool IsLive(const Services& services, BrokerId broker);
+bool IsLive(const RecordServices& services, BrokerId broker);
 
 // A partition as clients are told of it. With an error it has no leader for them.
 struct DescribedPartition {
@@ -36,14 +36,14 @@ struct DescribedPartition {
   std::vector<std::int32_t> in_sync;
   std::vector<std::int32_t> offline;
 };
-DescribedPartition DescribePartition(const Services& services, const metadata::Image& image,
+DescribedPartition DescribePartition(const RecordServices& services, const metadata::Image& image,
                                      std::string_view listener, const metadata::Topic& topic,
                                      const metadata::Partition& partition);
 
 // The live brokers in the client's rack to which a leader may send it. Empty: it names no rack,
 // consumers are not sent to followers, or this broker stands in that rack itself.
-std::vector<BrokerId> OtherBrokersInRack(const Services& services, const RequestContext& context,
-                                         std::string_view rack);
+std::vector<BrokerId> OtherBrokersInRack(const RecordServices& services,
+                                         const RequestContext& context, std::string_view rack);
 
 bool HasPartition(const metadata::Topic& topic, std::int32_t partition);
 
@@ -66,7 +66,7 @@ void SetAddress(Endpoint& out, const metadata::Broker& broker, const metadata::L
 // Tells a client that asked the wrong broker who leads (KIP-951): fills `leader` and adds the
 // leader's endpoint to `endpoints` once.
 template <class Leader, class Endpoint>
-void AddLeaderHint(const Services& services, const RequestContext& context,
+void AddLeaderHint(const RecordServices& services, const RequestContext& context,
                    const PartitionLeadership& led, Leader& leader,
                    std::vector<Endpoint>& endpoints) {
   if (led.leader == kNoBroker) return;

@@ -10,8 +10,8 @@
 #include <optional>
 #include <string_view>
 
+#include "broker/kafka/request/record_services.h"
 #include "broker/kafka/request/request.h"
-#include "broker/kafka/request/services.h"
 #include "metadata/acl/acl.h"
 #include "metadata/acl/caller.h"
 #include "proto/kafka/api_info.h"
@@ -29,7 +29,7 @@ KafkaError DenialOf(const Right& right);
 
 class Access {
  public:
-  Access(const Services& services, const RequestContext& context, kafka::ApiKey api)
+  Access(const RecordServices& services, const RequestContext& context, kafka::ApiKey api)
       : image_(services.metadata->Image()),
         caller_(context.caller),
         audit_(services.audit),

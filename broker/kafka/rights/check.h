@@ -25,7 +25,7 @@ class Check {
  public:
   using Response = typename Request::Response;
 
-  Check(const Services& services, const RequestContext& context, Request& request,
+  Check(const RecordServices& services, const RequestContext& context, Request& request,
         Reply<Response>& reply)
       : access_(services, context, Request::kApiKey),
         settings_(services.settings),

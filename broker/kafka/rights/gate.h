@@ -37,7 +37,7 @@ class Gate {
  public:
   // Nothing: the gate has answered through `reply`.
   template <class Request>
-  static std::optional<Allowed<Request>> Pass(const Services& services,
+  static std::optional<Allowed<Request>> Pass(const RecordServices& services,
                                               const RequestContext& context, Request request,
                                               Reply<typename Request::Response>& reply) {
     if (!rights::Admit(services, context, request, reply)) return std::nullopt;

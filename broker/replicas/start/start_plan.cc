@@ -40,10 +40,8 @@ std::string FolderOfRestart(const Recovery::Restart& restart, const metadata::Pa
 }  // namespace
 
 ShardId StoredOwners::Of(GroupId group) const {
-  if (shards == 0 || group == kMetadataGroup) return kMainShard;
-  if (const auto place = image ? image->FindGroup(group) : metadata::PartitionRef{})
-    return ShardOf(*place.topic, *place.partition, shards);
-  return in_main_journal.contains(group) ? kMainShard : raft::ShardOfGroup(group, shards);
+  const auto place = image ? image->FindGroup(group) : metadata::PartitionRef{};
+  return ShardOf(group, place, shards, in_main_journal.contains(group));
 }
 
 ShardId StoredOwners::CleanerOf(GroupId group) const {

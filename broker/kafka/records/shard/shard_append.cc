@@ -73,21 +73,22 @@ class ShardAppend : public std::enable_shared_from_this<ShardAppend> {
   }
 
   AskCoordinator CoordinatorQuery(const SentBatch& sent) const {
-    return [main = shard_.main, confirmer = rules_.confirmer, sent, id = rules_.transactional_id,
+    return [confirmer = shard_.confirmer, sent, id = rules_.transactional_id,
             adds = rules_.version >= kAddsPartitionFirstVersion](ProducerAndEpoch producer,
                                                                  ConfirmationDone done) {
-      auto confirm = [confirmer, sent, id, adds, producer](Callback<KafkaError> answer) {
-        confirmer->Confirm({.transactional_id = id,
-                            .producer = producer,
-                            .topic = sent.topic,
-                            .partition = sent.partition,
-                            .add = adds},
-                           std::move(answer));
+      auto confirm = [sent, id, adds, producer](TransactionConfirmer& there,
+                                                Callback<KafkaError> answer) {
+        there.Confirm({.transactional_id = id,
+                       .producer = producer,
+                       .topic = sent.topic,
+                       .partition = sent.partition,
+                       .add = adds},
+                      std::move(answer));
       };
-      main->Ask<KafkaError>(std::move(confirm),
-                            [done = std::move(done)](const Result<KafkaError>& answer) mutable {
-                              done(answer.value_or(KafkaError::kCoordinatorNotAvailable));
-                            });
+      confirmer.Ask<KafkaError>(std::move(confirm),
+                                [done = std::move(done)](const Result<KafkaError>& answer) mutable {
+                                  done(answer.value_or(KafkaError::kCoordinatorNotAvailable));
+                                });
     };
   }
 

@@ -19,8 +19,6 @@
 
 namespace kronika::broker {
 
-class TransactionConfirmer;
-
 struct BatchToAppend {
   SentBatch sent;
   Slice batch;
@@ -32,8 +30,7 @@ struct BatchToAppend {
   std::unique_ptr<AppendResult> refusal = nullptr;
 };
 
-// What the batches of a request have in common. The confirmer is used on the main loop only, and
-// the throttle on the loop that has the request.
+// What the batches of a request have in common. The throttle is used only on the request's loop.
 struct AppendRules {
   Acks acks = Acks::kAll;
   std::int16_t version = 0;
@@ -41,7 +38,6 @@ struct AppendRules {
   std::optional<Duration> time_limit = std::nullopt;
   std::uint64_t connection = 0;
   std::string transactional_id = {};
-  TransactionConfirmer* confirmer = nullptr;
   std::optional<std::weak_ptr<Throttle>> throttle = std::nullopt;  // only under a request quota
 };
 

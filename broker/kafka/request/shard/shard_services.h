@@ -1,4 +1,4 @@
-// ShardServices: what a Kafka handler finds in a shard, where its messages run (Services::shards).
+// ShardServices: what a Kafka handler finds in a shard, where its messages run (RecordServices::shards).
 //
 // On the shard's loop.
 #pragma once
@@ -15,20 +15,22 @@
 
 namespace kronika::broker {
 
+class TransactionConfirmer;
+
 // Each loop that serves clients has one of its own in each shard.
 struct ShardServices {
   // The main loop's.
-  ShardServices(Loop& shard_loop, std::shared_ptr<Mailbox> to_main, Partitions& replicas,
-                Remote<WaitLists> wait_lists)
+  ShardServices(Loop& shard_loop, Mailbox& to_main, Partitions& replicas,
+                Remote<WaitLists> wait_lists, Remote<TransactionConfirmer> main_confirmer)
       : loop(shard_loop),
-        main(std::move(to_main)),
-        asker(*main),
+        confirmer(std::move(main_confirmer)),
+        asker(to_main),
         partitions(replicas),
         refused_batches(std::make_shared<RefusedBatches>()),
         watches(std::move(wait_lists)) {}
   ShardServices(const ShardServices& of_main, Mailbox& to_asker, WaitLists& wait_lists)
       : loop(of_main.loop),
-        main(of_main.main),
+        confirmer(of_main.confirmer),
         asker(to_asker),
         partitions(of_main.partitions),
         refused_batches(of_main.refused_batches),
@@ -43,8 +45,8 @@ struct ShardServices {
   }
 
   Loop& loop;
-  const std::shared_ptr<Mailbox> main;
-  Mailbox& asker;  // to the loop that has the request
+  const Remote<TransactionConfirmer> confirmer;  // on the main loop
+  Mailbox& asker;                                // to the loop that has the request
   Partitions& partitions;
   // Of all loops, since a producer that reconnects may get another one.
   const std::shared_ptr<RefusedBatches> refused_batches;

@@ -35,7 +35,15 @@ FakeCluster::FakeCluster(const FakeClusterOptions& options)
           options.shard_loop != nullptr ? *options.shard_loop : loop,
           options.partitions != nullptr ? *options.partitions : *this, [this] { return image; },
           options.further_shards),
-      creator(loop, NullLog(), *this, metadata::BrokerSettings{}) {
+      creator(loop, NullLog(), *this, metadata::BrokerSettings{}),
+      services{{{.broker = BrokerId{1}, .log = &NullLog()},
+                &loop,
+                this,
+                this,
+                shards.services(),
+                &shards.wait_lists(),
+                &audit,
+                &recent_rights}} {
   Uuid cluster;
   cluster.bytes[15] = 9;
   std::vector<metadata::FoundingVoter> voters;
@@ -45,17 +53,10 @@ FakeCluster::FakeCluster(const FakeClusterOptions& options)
   }
   image = metadata::FoundingImage(cluster, voters);
   for (int id = 1; id <= 3; ++id) ApplyRecord(Registration(id));
-  services = {.broker = BrokerId{1},
-              .loop = &loop,
-              .log = &NullLog(),
-              .metadata = this,
-              .leadership = this,
-              .shards = shards.services(),
-              .wait_lists = &shards.wait_lists(),
-              .admin = this,
-              .creator = &creator,
-              .data_dirs = [this] { return data_dirs; },
-              .catch_ups = [this](auto done) { done(catch_ups); }};
+  services.admin = this;
+  services.creator = &creator;
+  services.data_dirs = [this] { return data_dirs; };
+  services.catch_ups = [this](auto done) { done(catch_ups); };
   const Transactions::Environment here{
       loop, [this] { return image; },
       [this](const Uuid& topic, std::int32_t partition) { return Find(topic, partition); },
@@ -82,9 +83,7 @@ FakeCluster::FakeCluster(const FakeClusterOptions& options)
   services.share_calls = &share_parts->calls;
   services.share_sessions = &share_parts->sessions;
   services.transactions = &transaction_parts->transactions;
-  services.confirmer = &transaction_parts->confirmer;
-  services.audit = &audit;
-  services.recent_rights = &recent_rights;
+  services.confirmer = shards.confirmer = &transaction_parts->confirmer;
   services.groups = groups.get();
   dispatcher = std::make_unique<Dispatcher>(services);
 }
@@ -96,9 +95,9 @@ void FakeCluster::MakeShareParts() {
   std::vector<Remote<ShardShares>> remotes;
   for (ShardId id = 0; id < shards.map().size(); ++id) {
     ShardServices& shard = shards.At(id);
-    const Remote<ShareParts> parts(*shard.main, [this]() -> ShareParts& { return *share_parts; });
+    const Remote<ShareParts> parts(shard.asker, [this]() -> ShareParts& { return *share_parts; });
     shard_shares.push_back(std::make_unique<ShardShares>(ShardShares::Environment{
-        shard.loop, shard.loop, NullLog(), *shard.main, parts,
+        shard.loop, shard.loop, NullLog(), shard.asker, parts,
         [&shard]() -> Partitions& { return shard.partitions; }, current_image, deletion_gate,
         services.settings, services.topic_defaults, services.broker}));
     remotes.push_back(services.shards[id].To<ShardShares>(

@@ -53,6 +53,8 @@ class FakeShards {
   WaitLists& wait_lists() { return wait_lists_; }
   ShardServices& At(ShardId shard) { return shards_[shard].services; }
 
+  TransactionConfirmer* confirmer = nullptr;
+
  private:
   struct One final : Partitions {
     One(FakeShards& owner, ShardId own_id, Loop& loop, Partitions& of_all, Mailbox::Ends own_ends)
@@ -60,7 +62,9 @@ class FakeShards {
           id(own_id),
           all(of_all),
           ends(std::move(own_ends)),
-          services(loop, ends.second, *this, RemoteTo(*ends.second, owner.wait_lists_)) {}
+          services(
+              loop, *ends.second, *this, RemoteTo(*ends.second, owner.wait_lists_),
+              {*ends.second, [&owner]() -> TransactionConfirmer& { return *owner.confirmer; }}) {}
     Partition* Find(const Uuid& topic, std::int32_t partition) override {
       return map.Of(PartitionId{topic, partition}) == id ? all.Find(topic, partition) : nullptr;
     }

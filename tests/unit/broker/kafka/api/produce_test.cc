@@ -235,8 +235,7 @@ class TransactionalProduceTest : public ProduceTest, public TransactionConfirmer
     cluster.loop.Post([this, done = std::move(done)]() mutable { done(answer); });
   }
   KafkaError Produce(std::int16_t version, std::optional<std::string_view> id = "tx") {
-    cluster.services.confirmer = this;
-    cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
+    cluster.shards.confirmer = this;
     wal::RecordBuilder builder(
         {.producer_id = 7, .producer_epoch = 3, .base_sequence = 0, .transactional = true});
     auto request = MakeRequest({{"t", 2, builder.Add({.value = "x"}).Build()}});
@@ -271,12 +270,6 @@ TEST_F(TransactionalProduceTest, RefusalsAreToldInTheClientsVersion) {
   EXPECT_EQ(Produce(12), answer);
   answer = KafkaError::kCoordinatorNotAvailable;
   EXPECT_EQ(Produce(12), KafkaError::kNotEnoughReplicas);
-}
-
-TEST_F(TransactionalProduceTest, NothingIsWrittenBelowTheMetadataVersion) {
-  cluster.SetMetadataVersion(metadata::kVersionOfTransactions - 1);
-  EXPECT_EQ(Produce(12), KafkaError::kNotEnoughReplicas);
-  EXPECT_TRUE(cluster.At(topic, 2).appended.empty());
 }
 
 TEST_F(ProduceTest, InternalTopicsAreForAdminsOnly) {

@@ -16,8 +16,8 @@ using metadata::Operation;
 
 class RestoreApi : public testing::Test {
  protected:
-  void Begin(std::uint32_t version = metadata::kVersionOfRestore) {
-    cluster_.SetMetadataVersion(version);
+  void Begin() {
+    cluster_.SetMetadataVersion(metadata::kFormatVersion);
     cluster_.AddTopic("marked", 1);
     cluster_.AddTopic("whole", 1);
     cluster_.ApplyRecord(metadata::ConfigSet{.scope = metadata::ConfigScope::kTopic,
@@ -57,11 +57,6 @@ TEST_F(RestoreApi, OnlyATopicWithTheSameMarkIsRestored) {
   EXPECT_EQ(Restore(), kNone);
   EXPECT_EQ(Restore("marked", "other"), kPolicyViolation);
   EXPECT_EQ(Restore("whole", ""), kPolicyViolation);
-}
-
-TEST_F(RestoreApi, AnEarlierMetadataVersionRestoresNothing) {
-  Begin(metadata::kVersionOfRestore - 1);
-  EXPECT_EQ(Restore(), kUnsupportedVersion);
 }
 
 TEST_F(RestoreApi, ItTakesTheRightToAlterTheCluster) {

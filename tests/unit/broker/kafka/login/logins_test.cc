@@ -29,6 +29,7 @@ struct LoginsTest : testing::Test, MetadataView {
     SetPassword("alice", "salted");
     SetPassword("bob", "salted");
     services.settings.reauth_ms_max = 60'000;
+    services.metadata_age = [this] { return age; };
     Connect();
   }
 
@@ -103,12 +104,11 @@ struct LoginsTest : testing::Test, MetadataView {
   std::shared_ptr<metadata::Image> image = std::make_shared<metadata::Image>();
   std::optional<Duration> age = 1s;
   RecentRights recent_rights;
-  Services services{.loop = &loop,
-                    .log = &NullLog(),
-                    .metadata = this,
-                    .audit = &audit,
-                    .recent_rights = &recent_rights,
-                    .metadata_age = [this] { return age; }};
+  SharedView no_leaders;
+  NetworkView leadership{no_leaders};
+  WaitLists wait_lists;
+  Services services{
+      {{.log = &NullLog()}, &loop, this, &leadership, {}, &wait_lists, &audit, &recent_rights}};
   Dispatcher dispatcher{services};
   net::Peer peer;
   Logins logins{{.services = services,
