@@ -38,7 +38,7 @@ def main():
     parser.add_argument("checks", nargs="+", choices=[*CHECKS, *LINTERS, *GROUPS], metavar="CHECK", help="%(choices)s (all linters)")
     parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[2], help="the repository to check")
     mode = parser.add_mutually_exclusive_group()
-    mode.add_argument("--record", action="store_true", help="also record passes and lower baselines; commit the files that change")
+    mode.add_argument("--record", action="store_true", help="also cache passes and lower baselines; commit the files that change")
     mode.add_argument("--long", action="store_true", help="ignore recorded passes, and run the static analyzer")
     parser.add_argument("--sample", action="store_true", default=bool(os.environ.get("CI")),
                         help="also lint a sample of the files that have a pass, drawn from the commit id (default if CI is set)")

@@ -31,6 +31,7 @@ class Cpp(Linter):
     options = ("--quiet", "--extra-arg=-Igenerated", "--extra-arg=-DHANDLE_ALL=1")
     settings = (".clang-tidy",)
     reads_older_files = True
+    is_slow = True
 
     def missing(self, tree):
         return super().missing(tree) if compilations_of(tree).exists() else "build/dev is not configured"
@@ -48,7 +49,7 @@ class Cpp(Linter):
             sources = [name for name in group if name in left]
             if batch := sources + sorted(left & set().union(*map(reached, group))):
                 # A file that build/dev does not compile has the flags of its nearest neighbour.
-                nearest = max((len(os.path.commonprefix([group[0], other])), other) for other in flags)[1]
+                nearest = group[0] if group[0] in flags else max(flags, key=lambda other: len(os.path.commonpath([group[0], other])))
                 self.flags[batch[0]] = shlex.split(flags[nearest])
                 batches.append(batch)
                 left -= set(batch)

@@ -4,12 +4,14 @@ import json
 import os
 import subprocess
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 from unittest import mock
 
 import clang
 import older_files
+import pass_cache
 import records
 import words
 from checks_test import TreeTest
@@ -21,6 +23,11 @@ HERE = Path(__file__).resolve().parent
 
 
 class LintTest(TreeTest):
+    def setUp(self):
+        super().setUp()
+        cache = self.enterContext(tempfile.TemporaryDirectory())
+        self.enterContext(mock.patch.dict(os.environ, KRONIKA_LINT_CACHE=cache, KRONIKA_LINT_BASE=""))
+
     def use(self, linter):
         for name in linter.settings:
             self.write(name, (HERE.parents[1] / name).read_text())
@@ -113,6 +120,18 @@ class ClangTidy(LintTest):
         self.assertEqual([["wal/a.h"]], self.linted_batches(wal__a_h="#pragma once\nstruct B { B(int); };\n"))
         self.assert_one(self.lint(), "wal/a.h:2: single-argument")
 
+    def test_without_a_cache_what_changed_since_the_base_is_linted(self):
+        self.write(".gitignore", "build\n")
+        self.git("init", "add .", "commit -m first", "tag base")
+        self.write("wal/b.cc", "int planted = 0;\n")
+        self.git("commit -am second", "commit --allow-empty -m third")
+        self.assertEqual([["wal/a.cc", "wal/b.cc", "wal/a.h"]], self.linted_batches(), "the history is too short")
+        os.environ["KRONIKA_LINT_BASE"] = "base"
+        self.assertEqual([["wal/b.cc"], ["wal/c.cc"]], self.linted_batches(wal__c_cc=""))
+        self.assert_one(self.lint(), "wal/b.cc:1: variable 'planted'")
+        self.linter.sampling = True
+        self.assertIn("wal/a.cc", sum(self.linted_batches(), []))
+
     def test_files_outside_the_build(self):
         self.assertEqual(2, len(self.lint(base__c_h="struct C { C(int); };\n", tests__d_cc="int d = 0;\n")))
 
@@ -120,7 +139,7 @@ class ClangTidy(LintTest):
         older_files.write(Tree(self.root), {"wal/a.cc": 5})
         self.write("wal/a.cc", '#include "missing.h"\n')
         self.assert_one(self.record(self.linter), "'missing.h' file not found")
-        self.assertEqual({}, records.read(Tree(self.root), Cpp.name))
+        self.assertEqual({}, pass_cache.read(Cpp.name))
 
     def test_the_long_form_ignores_passes_and_runs_the_analyzer(self):
         self.write("wal/b.cc", "int F() {\n  int* p = nullptr;\n  return *p;\n}\n")
@@ -143,9 +162,8 @@ class Passes(LintTest):
         self.write("tests/a.py", "")
 
     def test_a_check_writes_nothing(self):
-        before = Tree(self.root).names
         self.assertEqual([], self.lint())
-        self.assertEqual(before, Tree(self.root).names)
+        self.assertEqual({}, pass_cache.read(Python.name))
 
     def test_new_settings_invalidate_them(self):
         self.record(self.linter)
@@ -178,8 +196,7 @@ class Sample(LintTest):
         self.git("init", "commit --allow-empty -m first")
 
     def forge_passes(self):
-        tree = Tree(self.root)
-        records.write(tree, Python.name, self.linter.digests(tree))
+        pass_cache.write(Python.name, self.linter.digests(Tree(self.root)))
 
     def test_ci_finds_a_forged_pass(self):
         self.write("tests/a.py", "import os\n")

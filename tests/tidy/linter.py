@@ -1,7 +1,7 @@
 """What all linters share: which files they read, what fails, and how passes are recorded (decision 0061).
 
-A pass is a digest of a file's name, its content and the linter's configuration. A file that has one is not linted again in the short form.
-Authors write the passes, so CI distrusts a sample of them, which it draws from the commit id.
+A pass is a digest of a file's name, its content and the linter's configuration, kept in a cache outside the repository. A file that
+has one is not linted again in the short form, except for a sample in CI, which is drawn from the commit id.
 """
 
 import hashlib
@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
 import older_files
-import records
+import pass_cache
 
 DIAGNOSTIC = re.compile(r"^(?P<file>[^\s:]+):(?P<line>\d+):(?:\d+:)? (?P<text>.*)$", re.MULTILINE)
 
@@ -58,6 +58,7 @@ class Linter:
     options = ()  # of the command line; changing them or a file of `settings` invalidates all passes
     settings = ()
     reads_older_files = False
+    is_slow = False  # without a cache it reads only what has changed, and a sample
 
     def __init__(self, long_form=False, sampling=False):
         self.long_form = long_form
@@ -83,7 +84,7 @@ class Linter:
                 for name in tree.files(self.suffixes) if name not in exempt}
 
     def valid_passes(self, tree, digests):
-        return {} if self.long_form else dict(records.read(tree, self.name).items() & digests.items())
+        return {} if self.long_form else dict(pass_cache.read(self.name).items() & digests.items())
 
     def sample(self, tree, passes):
         """The files to lint despite their passes: one that the commit id draws, and the rest of its batch, which costs little more."""
@@ -110,6 +111,10 @@ class Linter:
     def check(self, tree, recording=False):
         older, digests = older_files.read(tree), self.digests(tree)
         passes = self.valid_passes(tree, digests)
+        if self.is_slow and not (recording or self.long_form or pass_cache.read(self.name)):
+            changed = pass_cache.changed_files(tree)
+            passes = {name: digest for name, digest in digests.items() if name not in changed}
+            print(f"{self.name}: there is no cache of passes, so {len(passes)} unchanged files are trusted", flush=True)
         for name in self.sample(tree, passes):
             del passes[name]
         found, reported = defaultdict(set), set()
@@ -132,9 +137,9 @@ class Linter:
                     reported |= findings
             if recording:
                 older_files.lower(tree, {name: len(found.get(name, ())) for name in batch})
-                records.write(tree, self.name, passes)
+                pass_cache.write(self.name, passes)
         if recording:
-            records.write(tree, self.name, passes)
+            pass_cache.write(self.name, passes)
 
     def record(self, tree):
         return self.check(tree, recording=True)
