@@ -42,6 +42,11 @@ if(KRONIKA_TEST_BUILD)
         set_tests_properties(${name} PROPERTIES LABELS "chaos;timed")  # never beside a build
       endif()
     endforeach()
+    foreach(script chaos/test_upgrade chaos/test_secure_move clients/mirror/test_mirror_upgrade clients/memory/test_start_memory)
+      string(REGEX REPLACE ".*/test_" from_earlier_ name ${script})
+      add_test(NAME ${name} COMMAND ${CMAKE_SOURCE_DIR}/tests/earlier_release.sh ${KRONIKA_PYTHON} ${CMAKE_SOURCE_DIR}/tests/${script}.py)
+      set_tests_properties(${name} PROPERTIES LABELS "upgrade;long" SKIP_RETURN_CODE 77)
+    endforeach()
     # The long ones begin first.
     set_tests_properties(chaos_recover chaos_short_disk chaos_identity chaos_power_cut chaos_scrub chaos_released chaos_catch_up
       chaos_bad_start PROPERTIES COST 200)

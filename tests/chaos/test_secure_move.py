@@ -4,7 +4,7 @@ An idempotent producer and a consumer group run at every step: on the plain list
 is given an error, the group reads every acknowledged record, and the old records and offsets are the same afterwards. The long form has
 twenty times the load, and stays five seconds after each step. With KRONIKA_EARLIER the cluster first runs that program:
 
-    KRONIKA_TEST_FORM=long KRONIKA_EARLIER=/path/to/kronika tests/python tests/chaos/test_secure_move.py
+    KRONIKA_TEST_FORM=long tests/earlier_release.sh tests/python tests/chaos/test_secure_move.py
 """
 
 import json

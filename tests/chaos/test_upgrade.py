@@ -4,7 +4,7 @@ version rises only when all know it, and then the earlier program is told that i
 A classic group reads an idempotent producer's records all the while. After the raise the same group goes on with the protocol of KIP-848,
 and copies the rest in transactions. No offset goes back, and no record is lost or copied twice.
 
-    KRONIKA_EARLIER=/path/to/kronika tests/python tests/chaos/test_upgrade.py
+    tests/earlier_release.sh tests/python tests/chaos/test_upgrade.py
 """
 
 import os
@@ -65,7 +65,7 @@ def places(text):
 
 @clients.needs("kcat")
 @clients.needs_kafka_python()
-@unittest.skipUnless(EARLIER, "KRONIKA_EARLIER names no program of an earlier release")
+@unittest.skipUnless(EARLIER, "the long form's layer upgrade runs it, with the previous release")
 class Upgrade(ChaosTest):
     SETTINGS = SMALL_JOURNAL
     PARTITIONS = 6

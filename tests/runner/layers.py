@@ -76,6 +76,7 @@ LONG = (
     Layer("clients", "^clients$", targets=CLUSTER, minutes_max=300, jobs=4),
     Layer("chaos", "^chaos$", targets=CLUSTER, minutes_max=600, jobs=4),
     Layer("shards", REAL_BROKERS, targets=CLUSTER, minutes_max=900, jobs=3, shards=UNEQUAL_SHARDS),
+    Layer("upgrade", "^upgrade$", targets=CLUSTER, minutes_max=120, jobs=1),
     Layer("grpc", "^chaos$", targets=CLUSTER, minutes_max=100, jobs=3, peers="grpc"),
     Layer("grpc_tls", "^chaos$", targets=CLUSTER, minutes_max=100, jobs=3, peers="grpc+tls"),
     Layer("asan_brokers", REAL_BROKERS, targets=CLUSTER, minutes_max=200, jobs=5, program="asan"),

@@ -2,7 +2,7 @@
 
 The journal is written under a large budget, so that no checkpoint shortens it. With KRONIKA_EARLIER that program writes it:
 
-    KRONIKA_TEST_FORM=long KRONIKA_EARLIER=/path/to/kronika tests/python tests/clients/memory/test_start_memory.py
+    KRONIKA_TEST_FORM=long tests/earlier_release.sh tests/python tests/clients/memory/test_start_memory.py
 """
 
 import os

@@ -1,6 +1,6 @@
 """A link that an earlier release created survives a rolling upgrade of both clusters, and is then promoted and reversed.
 
-    KRONIKA_TEST_FORM=long KRONIKA_EARLIER=/path/to/kronika tests/python tests/clients/mirror/test_mirror_upgrade.py
+    KRONIKA_TEST_FORM=long tests/earlier_release.sh tests/python tests/clients/mirror/test_mirror_upgrade.py
 """
 
 import itertools
@@ -21,7 +21,7 @@ PARTITIONS = 3
 
 
 @long_form
-@unittest.skipUnless(EARLIER, "KRONIKA_EARLIER names no program of an earlier release")
+@unittest.skipUnless(EARLIER, "the long form's layer upgrade runs it, with the previous release")
 class RollingUpgrade(MirrorTest):
     BROKERS = SOURCE_BROKERS = 3
     SOURCE = Kronika
