@@ -82,8 +82,7 @@ RAPIDCHECK = re.compile(r"rapidcheck")
 
 # Text that never appears in our code, by name.
 REFUSED_CODE = (
-    (r"\bco_(await|return|yield)\b", ("coroutines: the compiler we support destroys temporaries of an await twice; "
-                                      "use a completion handler")),
+    (r"\bco_(await|return|yield)\b", "coroutines: use a completion handler (decision 0001)"),
     (r"\bthrow\b", "exceptions of our own: return Result<T>"),
     (r"std::\w+_distribution\b", "standard distributions differ between libraries and a seed would not repeat: use Rng"),
     (r"\brandom_device\b", "chance comes from Rng, whose seed can be repeated"),
