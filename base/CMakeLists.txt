@@ -44,7 +44,7 @@ target_link_libraries(kronika_spdlog_log PRIVATE spdlog::spdlog)
 
 # The stack trace of a crash. Debian ships libbacktrace in the private folder of its own GCC, which other compilers do not search.
 pkg_check_modules(ABSL_SYMBOLIZE REQUIRED IMPORTED_TARGET absl_symbolize)
-file(GLOB gcc_folders /usr/lib/gcc/${CMAKE_SYSTEM_PROCESSOR}-linux-gnu/* /usr/lib/gcc-cross/${CMAKE_SYSTEM_PROCESSOR}-linux-gnu/*)
+file(GLOB gcc_folders ${CMAKE_SYSROOT}/usr/lib/gcc/${CMAKE_SYSTEM_PROCESSOR}-linux-gnu/*)
 find_library(BACKTRACE_LIBRARY libbacktrace.a PATHS ${gcc_folders} NO_CMAKE_FIND_ROOT_PATH REQUIRED)
 cmake_path(GET BACKTRACE_LIBRARY PARENT_PATH libbacktrace_folder)
 add_library(kronika_crash_trace STATIC runtime/crash_trace.cc)

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Prepares a Debian machine for cross-building: installs the cross compiler and qemu, and unpacks this release's arm64 libraries into
-# ~/.cache/kronika-systems/arm64-sysroot. The machine's own libraries and dpkg's architectures stay as they are.
-# Safe to repeat; the sysroot is replaced when Debian has updated one of its packages. It gets three files of its own:
+# Prepares a Debian machine for cross-building: installs qemu, and puts conda-forge's cross compiler (through micromamba) and this
+# release's arm64 libraries into ~/.cache/kronika-systems. The machine's own libraries and dpkg's architectures stay as they are.
+# Safe to repeat; the sysroot is replaced when Debian has updated one of its packages. It gets four files of its own:
 #
+#   compiler  a link to the cross compiler's programs
 #   run       `run PROGRAM ARGUMENT...` runs an arm64 program under qemu
 #   owners    the package of each library, in the form of `dpkg-query --search`
 #   packages  the package files that it was made from
@@ -10,6 +11,8 @@ set -euo pipefail
 umask 022
 deploy="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 sysroot="$HOME/.cache/kronika-systems/arm64-sysroot"
+gcc=15 # the newest that conda-forge has
+compiler="${sysroot%/*}/arm64-gcc-$gcc"
 
 say() { echo "sysroot: $*" >&2; }
 die() { say "$@"; exit 1; }
@@ -46,6 +49,11 @@ unpack_into() {
   while read -r link target; do
     ln -sfnr "$tree$target" "$tree/$link"
   done < <(find "$tree" -type l -lname '/*' -printf '%P %l\n')
+  ln -s "$compiler/bin" "$tree/compiler"
+  # Programs need the C++ library of their compiler, which is newer than Debian's.
+  for name in libstdc++.so.6 libgcc_s.so.1; do
+    cp --remove-destination "$("$compiler"/bin/*-g++ -print-file-name=$name)" "$tree/usr/lib/aarch64-linux-gnu/$name"
+  done
   # Snappy's files for CMake have absolute paths, too.
   sed -i "s|\"/usr|\"$sysroot/usr|" "$tree"/usr/lib/*/cmake/Snappy/*.cmake
   # qemu's default CPU has pointer authentication, which is slow to emulate.
@@ -56,12 +64,17 @@ TEXT
   chmod +x "$tree/run"
 }
 
-(($# == 0)) || { sed -n '2,8s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
+(($# == 0)) || { sed -n '2,9s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
 [[ $(uname -m) != aarch64 ]] || die "this machine is arm64 itself; deploy/package.sh builds for it without a sysroot"
 "$deploy/setup.sh" --cross >&2
 mkdir -p "${sysroot%/*}"
 exec 9>"$sysroot.lock"
 flock 9
+if [[ ! -d $compiler/conda-meta ]]; then
+  command -v micromamba >/dev/null || die "micromamba is not on the PATH; it gets the cross compiler from conda-forge"
+  micromamba create -q -y -p "$compiler" --override-channels -c conda-forge "gxx_impl_linux-aarch64=$gcc" >&2
+  rm -rf "$sysroot"
+fi
 work="$(mktemp -d)"
 trap 'rm -rf "$work" "$sysroot.new"' EXIT
 chmod 755 "$work"  # apt downloads as a user of its own

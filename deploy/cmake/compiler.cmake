@@ -16,6 +16,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   cmake_path(GET libgcc PARENT_PATH gcc_folder)
   add_compile_options(--gcc-install-dir=${gcc_folder})
   add_link_options(--gcc-install-dir=${gcc_folder})
+elseif(CMAKE_CROSSCOMPILING)
+  kronika_require(GCC ${CMAKE_CXX_COMPILER_VERSION} 15)  # the newest cross compiler on conda-forge
 else()
   kronika_require(GCC ${CMAKE_CXX_COMPILER_VERSION} 16)
 endif()
