@@ -29,7 +29,7 @@ if [[ ! -x $binary ]]; then
   say "the first run installs packages and compiles for several minutes; an estimate follows once the pace is known"
 fi
 if [[ ! -x $binary ]] || ! command -v kcat >/dev/null; then
-  "$root/deploy/setup.sh" --client || [[ -x $binary ]] || die "the packages above are needed to build it"
+  "$root/deploy/setup.sh" --client || [[ -x $binary ]] || exit 1
 fi
 if [[ ! -x $binary ]]; then
   say "building $binary"

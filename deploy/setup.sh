@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Installs what building Kronika needs, and with --tests also what its tests need, from the distribution's
-# own packages (Debian 12, Debian 13, Ubuntu 24.04). With --client also kcat, a stock client to try it with.
+# own packages (Debian 12, Debian 13, Ubuntu 24.04). GCC 16 and CMake 4.4 must be there. With --client also kcat, a stock client.
 # With --tests it ends with tests/fetch.sh, which gets what no distribution has, through the tools that CONTRIBUTING.md lists.
-# With --cross also the compiler and emulator for arm64, and with --image Buildah. --list-libraries only prints the libraries' packages.
+# With --cross also the emulator for arm64, and with --image Buildah. --list-libraries only prints the libraries' packages.
 #
 #   deploy/setup.sh [--client] [--tests] [--cross] [--image] | --list-libraries
 #
@@ -15,7 +15,7 @@ set -euo pipefail
 # One line is one need: alternatives are separated by '|', the first one that the distribution offers is taken.
 # 'package=command' counts as there when the command is, wherever it came from.
 build_needs="
-  g++=g++ cmake=cmake ninja-build=ninja ccache=ccache pkg-config|pkgconf git=git python3=python3
+  libc6-dev libgcc-12-dev|libgcc-14-dev binutils ninja-build=ninja ccache=ccache pkg-config|pkgconf git=git python3=python3
   libboost1.81-dev|libboost-dev
   libgrpc++-dev libabsl-dev libprotobuf-dev libprotoc-dev protobuf-compiler=protoc protobuf-compiler-grpc
   librocksdb-dev liburing-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libcli11-dev nlohmann-json3-dev
@@ -26,10 +26,8 @@ test_needs="
   libgtest-dev librapidcheck-dev libbenchmark-dev librdkafka-dev
   clang-22=clang++-22 libclang-rt-22-dev clang-tidy-22=clang-tidy-22 clang-format-22=clang-format-22 llvm-22
 "
-cross_needs="g++-aarch64-linux-gnu qemu-user-static"
+cross_needs="qemu-user-static"
 image_needs="buildah=buildah"
-# The console's page is built with these; without them the program has no page.
-page_needs="nodejs=node npm=npm"
 client_needs="kcat|kafkacat=kcat"
 # Tests that miss one of these skip, and say so. Without mold they are linked more slowly.
 optional_needs="
@@ -66,6 +64,15 @@ done
 command -v dpkg-query >/dev/null && command -v apt-get >/dev/null ||
   die "this is not a Debian or Ubuntu system; the packages wanted are: $build_needs"
 
+require() {  # tool, version, command that prints the installed one
+  local found
+  found="$("${@:3}" 2>/dev/null | grep -o -m 1 '[0-9][0-9.]*')" || found=""
+  dpkg --compare-versions "${found:-0}" ge "$2" ||
+    die "Kronika needs $1 $2 or newer on the PATH, and found ${found:-none}; deploy/toolchain.sh installs it"
+}
+require GCC 16 g++ -dumpfullversion
+require CMake 4.4 cmake --version
+
 installed=" $(dpkg-query -W -f '${db:Status-Abbrev}${Package}\n' 2>/dev/null | sed -n 's/^ii *//p' | tr '\n' ' ') "
 is_there() {
   local packages=${1%%=*} wanted=${1#*=} alternative
@@ -82,7 +89,6 @@ collect() {
   for need in $1; do is_there "$need" || missing+=("$2:$need"); done
 }
 collect "$build_needs" required
-collect "$page_needs" optional
 if $with_cross; then collect "$cross_needs" required; fi
 if $with_image; then collect "$image_needs" required; fi
 if $with_client && ! $with_tests; then collect "$client_needs" optional; fi

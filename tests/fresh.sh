@@ -9,7 +9,7 @@
 # --reuse: a folder that --keep has left; its packages and compiler cache stay, and the clone is new.
 # --dir: where a new folder for the chroot is made (/var/tmp); its file system must allow devices and programs. --keep: do not
 # delete that. --ccache: share that directory of ccache with the chroot; not what a newcomer has, for trying this script.
-# The compiler and CMake are the distribution's. For the tests, Python, Go, Java, Maven and Node.js are this machine's.
+# GCC and CMake come from deploy/toolchain.sh. Node.js and micromamba, and for the tests Python, Go, Java and Maven, are this machine's.
 # Packages come from where this machine's apt gets them. Proc and dev are mounted in a mount namespace of the script's own, whose
 # process namespace ends everything that was started in it. Exit codes: 0 passed, 1 failed, 2 usage, 77 skipped.
 set -euo pipefail
@@ -40,6 +40,7 @@ done
 ((EUID == 0)) || skip "only root can make a chroot"
 command -v debootstrap >/dev/null || skip "not installed: debootstrap"
 command -v unshare >/dev/null || skip "not installed: unshare"
+command -v micromamba >/dev/null || skip "not installed: micromamba, which gets GCC 16 and CMake 4.4"
 
 # From here on in namespaces of its own: whatever ends this script ends its mounts and its processes.
 if [[ -z ${KRONIKA_FRESH_INSIDE:-} ]]; then
@@ -63,7 +64,7 @@ copy_settings() {
     apt=(/etc/apt /usr/share/keyrings)
   fi
   for path in "${apt[@]}" /usr/local/share/ca-certificates /etc/ssl/certs/java /etc/resolv.conf /etc/hosts \
-    "$HOME/.npmrc" "$HOME/.m2/settings.xml"; do
+    "$HOME/.npmrc" "$HOME/.condarc" "$HOME/.m2/settings.xml"; do
     [[ ! -e $path ]] || (cd / && cp -rL --parents ".$path" "$chroot")
   done
 }
@@ -100,15 +101,24 @@ lend() {
   ln -s "$place${1#"$2"}" "$chroot/lent/bin/${1##*/}"
 }
 
+lend_programs() {
+  local path name
+  for name; do
+    path="$(realpath -e "$(command -v "$name")" 2>/dev/null)" || { say "there is no $name; what needs it is left out"; continue; }
+    case $name in
+      node | micromamba) lend "$path" "$path" ;;
+      *) lend "$path" "${path%/bin/*}" ;;
+    esac
+    [[ ${path##*/} == "$name" ]] || mv "$chroot/lent/bin/${path##*/}" "$chroot/lent/bin/$name"
+  done
+}
+
 lend_test_tools() {
-  local python path name
+  local python path
   python="python$(<"$root/.python-version")"
   path="$("$python" -c 'import sys; print(sys.base_prefix)')"
   lend "$path/bin/$python" "$path"
-  for name in go java mvn node; do
-    path="$(realpath -e "$(command -v "$name")" 2>/dev/null)" || { say "there is no $name; its tests skip"; continue; }
-    if [[ $name == node ]]; then lend "$path" "$path"; else lend "$path" "${path%/bin/*}"; fi
-  done
+  lend_programs go java mvn
 }
 
 inside() {
@@ -139,6 +149,8 @@ print_rows() {
 }
 
 make_chroot
+lend_programs micromamba node npm
+inside /kronika/deploy/toolchain.sh
 trap print_rows EXIT
 # After a compile error the other units are still compiled, so that one run shows all that another compiler refuses.
 [[ $only == tests ]] || step "deploy/quickstart.sh" 600 "./deploy/quickstart.sh && ./deploy/cluster.sh stop ||

@@ -29,10 +29,13 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # The linter compares with KRONIKA_LINT_BASE.
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: tools
           create-args: python=3.15 openjdk=25 nodejs=26
+      - run: deploy/toolchain.sh
       - uses: actions/setup-go@v5
         with:
           go-version: "1.27"
@@ -40,6 +43,8 @@ jobs:
         with:
           maven-version: 3.10.3
       - run: micromamba run -n tools .ci/run
+        env:
+          KRONIKA_LINT_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
@@ -57,7 +62,12 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: azure/setup-helm@v4
-      - run: .ci/release "$GITHUB_REF_NAME"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: tools
+          create-args: nodejs=26
+      - run: deploy/toolchain.sh
+      - run: micromamba run -n tools .ci/release "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v4
         with:
           name: kronika-${{ github.ref_name }}

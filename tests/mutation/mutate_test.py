@@ -11,7 +11,7 @@ import mutate
 
 SAMPLE = {
     "CMakeLists.txt": r"""
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(sample CXX)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 enable_testing()

@@ -22,8 +22,10 @@ class SetupTest(unittest.TestCase):
         self.calls = self.bin / "calls"
         self.program("dpkg-query", "exit 0")  # nothing is installed
         self.program("apt-get", f'echo "$*" >>{self.calls}')
-        for name in ("bash", "sed", "tr", "env", "grep", "awk"):
+        for name in ("bash", "sed", "tr", "env", "grep", "awk", "dpkg"):
             (self.bin / name).symlink_to(f"/usr/bin/{name}" if Path(f"/usr/bin/{name}").exists() else f"/bin/{name}")
+        self.program("g++", "echo 16.2.0")
+        self.program("cmake", "echo cmake version 4.10.0")
         # Whoever runs the test needs no root for it.
         self.program("sudo", 'exec "$@"')
 
@@ -52,7 +54,7 @@ for ((i = 0; i < {LINES}; i++)); do echo "     $i 500"; done''')
         self.apt_cache("1.2-3")
         done = self.setup("--client")
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)
-        for package in ("g++", "pkg-config", "librocksdb-dev", "kcat"):
+        for package in ("libc6-dev", "pkg-config", "librocksdb-dev", "kcat"):
             self.assertIn(package, self.installed())
         self.assertNotIn("pkgconf", self.installed())
         self.assertNotIn("strace", self.installed())
@@ -68,8 +70,17 @@ for ((i = 0; i < {LINES}; i++)); do echo "     $i 500"; done''')
         self.apt_cache("(none)")
         done = self.setup()
         self.assertEqual(1, done.returncode)
-        self.assertIn("this distribution has no package g++, which is needed", done.stderr)
+        self.assertIn("this distribution has no package libc6-dev, which is needed", done.stderr)
         self.assertNotIn("install", self.calls.read_text())
+
+    def test_an_older_or_missing_tool_gets_one_line_and_nothing_is_installed(self):
+        for name, text, needed, found in (("cmake", "echo cmake version 3.25.1", "CMake 4.4", "3.25.1"),
+                                          ("g++", "echo 12.2.0", "GCC 16", "12.2.0"), ("g++", "exit 127", "GCC 16", "none")):
+            self.program(name, text)
+            done = self.setup()
+            self.assertEqual(1, done.returncode)
+            self.assertRegex(done.stderr, rf"\Asetup: Kronika needs {needed} or newer .* found {found}; .*\n\Z")
+        self.assertFalse(self.calls.exists())
 
     def test_an_unknown_argument_is_refused(self):
         self.assertEqual(2, self.setup("--everything").returncode)
