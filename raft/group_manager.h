@@ -17,6 +17,7 @@
 #include <optional>
 #include <set>
 
+#include "base/check.h"
 #include "base/queue.h"
 #include "base/rarely.h"
 #include "base/scope.h"
@@ -94,7 +95,10 @@ class GroupManager final : public GroupHost, public TurnScheduler {
   Quiescence& quiescence() { return quiescence_; }
   SnapshotRouter& snapshots() { return snapshots_; }
   WriteAdmission& admission() { return admission_; }
-  Calls& calls() { return calls_; }
+  Calls& calls() {
+    KRONIKA_CHECK(options_.shard == 0, "a further shard calls other brokers through RemoteCalls");
+    return calls_;
+  }
   LeaderStates& leader_states() { return leader_states_; }
   // How long this process stood still in all since Start(), now included: gaps that are longer than
   // an election timeout, but for a tick of each. True at once after a gap, whoever asks first.

@@ -90,7 +90,23 @@ REFUSED_CODE = (
 CLOCKS = re.compile(r"\b(steady_clock|system_clock|high_resolution_clock)::now|\bclock_gettime\b|\bgettimeofday\b")
 CLOCK_FOLDERS = ("base/", "schema/", "client/", "services/", "cmd/", "bench/", "tests/", "raft/peers/")
 
-# The main loop reaches ordinary replicas only through the shards' mailboxes. These are the ways around them:
+# What runs off the main loop: each feature's shard/, the folders that are a shard's but for MAIN_LOOP_FILES, and Produce and Fetch.
+OFF_MAIN_LOOP = re.compile(r"broker/(.+/shard|partition|replicas|share|tiering|kafka/records)/")
+MAIN_LOOP_FILES = re.compile(r"broker/replicas/(dirs/|start/start_plan|ballast|clock_watch|deletion_guard|discards|peer_clocks|"
+                             r"replica_repairs|replica_replacer)")
+# All else in broker/ that such a file may include: values, pure functions, and classes of which each loop has its own.
+FOR_ANY_LOOP = (
+    "api/", "model/", "bucket/owner_lease.h", "coordinator/share/share_payloads.h", "disks/folder_access.h", "disks/routed_files.h",
+    "disks/salvage.h", "kafka/api/serve.h", "kafka/api/time_limit.h", "kafka/quota/throttle.h", "kafka/request/lookup.h",
+    "kafka/request/record_services.h", "kafka/request/request.h", "kafka/rights/access.h", "kafka/rights/needs.h",
+    "leadership/brokers_view.h", "leadership/leader_choice.h", "mirror/copy_steps.h", "mirror/first_copy_credit.h", "mirror/report.h",
+    "mirror/shard_messages.h", "mirror/source.h", "mirror/streams_topics.h", "recovery/next_image.h", "recovery/survey.h",
+    "replicas/start/start_plan.h", "rpc/calls.h", "rpc/peer_calls.h", "scrub/messages.h", "scrub/scrub_counters.h")
+# And the classes of the main loop that it has as a Remote<T>.
+RECEIVERS = ("coordinator/share/dead_letter_calls.h", "coordinator/share/share_parts.h", "coordinator/transaction/confirmer.h",
+             "mirror/broker_mirrors.h", "scrub/scrub_progress.h")
+
+# These calls are on the right loop, so no assertion fails, but they miss the replicas of further shards:
 # (pattern, the files in which it is a problem, those of them that are excepted, what to do instead).
 MAIN_LOOP_FOLDERS = tuple(f"broker/{folder}/" for folder in ("handlers", "console", "node", "admin", "kafka", "membership", "controller"))
 AROUND_MAILBOXES = (
@@ -98,9 +114,6 @@ AROUND_MAILBOXES = (
      "only the broker's start and its coordinators use the main shard directly: ask the shards through Sharded<T>"),
     (r"(?:\bgroups_(?:->|\.)|\benvironment_?\.groups\.|(?<!shard)\.groups\(\)\.)(?:Find\((?!(?:raft::)?kMetadataGroup\))|ForEach\()",
      MAIN_LOOP_FOLDERS, (), "the main loop's GroupManager may lack this group: ask its shard through Sharded<T>"),
-    (r"\bgroups(?:_->|_?\.|\(\)\.)calls\(\)",
-     ("broker/shard/", "broker/replicas/", "broker/partition/", "broker/scrub/", "broker/tiering/"), (),
-     "calls between brokers belong to the main loop: use RemoteCalls"),
 )
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*[<"]([^>"]+)[>"]', re.MULTILINE)
@@ -136,6 +149,19 @@ def order(name, target):
         if folders.index(source) > folders.index(destination):
             return f"{parent}/{source} may not include {parent}/{destination}: {ARROW_REASON}"
     return None
+
+
+def is_off_main_loop(path):
+    return OFF_MAIN_LOOP.match(path) and not MAIN_LOOP_FILES.match(path)
+
+
+def crossing(name, target):
+    """Why `name` may not include `target` of the main loop; None when it may."""
+    if not is_off_main_loop(name) or not target.startswith("broker/") or is_off_main_loop(target):
+        return None
+    if target.removeprefix("broker/").startswith(FOR_ANY_LOOP + RECEIVERS):
+        return None
+    return f"{target} belongs to the main loop: reach it through a Remote<T>, and see RECEIVERS in tests/tidy/arrows.py"
 
 
 def feature_of(path):
@@ -188,7 +214,7 @@ def check(tree):
         code = blank(tree.text(name), keep_strings=True)
         for match in INCLUDE.finditer(code):
             target, line = match.group(1), code.count("\n", 0, match.start()) + 1
-            for problem in (direction(name, target), order(name, target), confinement(name, target)):
+            for problem in (direction(name, target), order(name, target), crossing(name, target), confinement(name, target)):
                 if problem:
                     yield f"{name}:{line}: {problem}"
             folder, other = feature_of(name), feature_of(target)

@@ -129,7 +129,15 @@ class Arrows(TreeTest):
         self.assert_one(self.problems(arrows, broker__node__a_cc="broker.groups().Find(id);"), "ask its shard")
         self.assert_one(self.problems(arrows, broker__node__a_cc="groups_->ForEach(visit);"), "ask its shard")
         self.assert_one(self.problems(arrows, broker__node__a_cc="broker.shards().main_shard();"), "use the main shard directly")
-        self.assert_one(self.problems(arrows, broker__node__a_cc="", broker__replicas__b_cc="environment_.groups.calls();"), "RemoteCalls")
+
+    def test_code_off_the_main_loop_includes_none_of_its_classes(self):
+        main = '#include "broker/controller/controller_service.h"\n'
+        allowed = '#include "broker/scrub/messages.h"\n#include "broker/partition/replica.h"\n'
+        self.assertEqual([], self.problems(arrows, broker__scrub__a_cc=main + '#include "broker/scrub/shard/a.h"\n',
+                                           broker__scrub__shard__a_h=allowed, broker__replicas__dirs__a_cc=main))
+        for name in ("broker__scrub__shard__b_cc", "broker__replicas__b_cc", "broker__kafka__records__b_cc"):
+            self.assert_one(self.problems(arrows, **{name: main}), "belongs to the main loop")
+            self.problems(arrows, **{name: ""})
 
     def test_refused_code(self):
         for code in ("void F() { throw 1; }", "co_return 1;", "std::uniform_int_distribution<int> d;",
