@@ -18,6 +18,7 @@ Mailbox::Ends Mailbox::Connect(Loop& first, Loop& second, const Delay& delay) {
 }
 
 void Mailbox::Suspend(const Error& why) {
+  if (!is_direct()) CheckOnLoop(*loop_);
   suspension_ = why;
   for (auto& [ticket, done] : std::exchange(waiting_, {})) {
     if (!closed_) done(nullptr, &why);
@@ -32,6 +33,7 @@ void Mailbox::Close() {
 }
 
 void Mailbox::Enqueue(Thunk message) {
+  CheckOnLoop(*loop_);
   outgoing_.push_back(std::move(message));
   if (outgoing_.size() > 1) return;
   Thunk flush = [self = shared_from_this()] { self->Flush(); };
@@ -44,6 +46,7 @@ void Mailbox::Enqueue(Thunk message) {
 
 void Mailbox::Flush() {
   if (closed_ || outgoing_.empty()) return;
+  CheckOnLoop(*loop_);
   other_loop_->Post([other = other_, messages = std::exchange(outgoing_, {})]() mutable {
     const auto receiver = other.lock();
     for (Thunk& message : messages) {

@@ -1,7 +1,7 @@
 // Mailbox: one end of an ordered connection between two loops. A *message* is a function that runs
 // on the other end's loop, and a *question* is a message whose answer comes back to a callback.
 //
-// Each end is used on its own loop only.
+// Each end is used on its own loop only, which test builds assert.
 // 1. Messages, questions and answers arrive in the order in which their end sent them.
 // 2. What a turn sends crosses in one Loop::Post.
 // 3. A message owns values, or shares immutable ones. The callback of a question never leaves its

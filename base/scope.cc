@@ -42,7 +42,9 @@ void Scope::End() {
 }
 
 void Scope::Post(Thunk thunk, Origin origin) {
-  if (!ended()) loop_.Post(Guard(std::move(thunk)), origin);
+  if (ended()) return;
+  CheckOnLoop(loop_, origin);
+  loop_.Post(Guard(std::move(thunk)), origin);
 }
 
 TimerId Scope::RunAt(Instant when, Thunk thunk, Origin origin) {
@@ -58,7 +60,9 @@ TimerId Scope::RunAt(Instant when, Thunk thunk, Origin origin) {
 }
 
 void Scope::Background(Thunk work, Thunk done, Origin origin) {
-  if (!ended()) loop_.Background(std::move(work), Guard(std::move(done)), origin);
+  if (ended()) return;
+  CheckOnLoop(loop_, origin);
+  loop_.Background(std::move(work), Guard(std::move(done)), origin);
 }
 
 }  // namespace kronika

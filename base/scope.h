@@ -5,7 +5,8 @@
 // 1. The owner declares it as its last member, so that it ends before the others.
 // 2. It is a Loop itself, and a scope on it ends with it. So objects that are given one Scope as
 //    their loop stop together. It has to outlive them, as any loop does.
-// 3. It is used on its loop only, Post() too. Another thread posts a guarded callback to the loop.
+// 3. It is used on its loop only, Post() too, and test builds assert that. Another thread posts a
+//    guarded callback to the loop.
 // 4. Its timers have the loop's ids, so either may cancel them.
 #pragma once
 

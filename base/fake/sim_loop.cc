@@ -56,6 +56,12 @@ void SimScheduler::RunFirst() {
   running_ = outer;
 }
 
+void SimScheduler::Intervene(const std::function<void()>& act) {
+  const Running outer = std::exchange(running_, {});
+  act();
+  running_ = outer;
+}
+
 bool SimScheduler::Step() {
   const std::uint64_t before = events_run_;
   while (events_run_ == before) {
@@ -105,12 +111,14 @@ void SimLoop::Post(Thunk thunk, Origin) {
   if (!killed_) scheduler_.Add(Now(), this, std::move(thunk));
 }
 
-TimerId SimLoop::RunAt(Instant when, Thunk thunk, Origin) {
+TimerId SimLoop::RunAt(Instant when, Thunk thunk, Origin origin) {
   if (killed_) return {};
+  CheckOnLoop(*this, origin);
   return {scheduler_.Add(when, this, std::move(thunk))};
 }
 
 void SimLoop::Cancel(TimerId id) {
+  CheckOnLoop(*this);
   auto found = times_.find(id.value);
   if (found == times_.end()) return;
   const SimScheduler::Key key{found->second, found->first};

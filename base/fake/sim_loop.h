@@ -44,6 +44,8 @@ class SimScheduler {
   void RunFor(Duration duration) { RunUntil(now_ + duration); }
   // Steps until `condition` holds; false when it does not within `limit` of simulated time.
   bool RunUntilTrue(const std::function<bool()>& condition, Duration limit);
+  // Runs `act` as if no loop ran, so it may use the objects of any. For a harness inside a turn.
+  void Intervene(const std::function<void()>& act);
 
   // Events that are queued and not held by a paused loop.
   std::size_t pending() const { return queue_.size(); }

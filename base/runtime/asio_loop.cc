@@ -190,12 +190,14 @@ void AsioLoop::Post(Thunk thunk, Origin origin) {
 }
 
 TimerId AsioLoop::RunAt(Instant when, Thunk thunk, Origin origin) {
+  CheckOnLoop(*this, origin);
   const TimerId id = impl_->timers.Add(when, {std::move(thunk), origin});
   impl_->Arm();
   return id;
 }
 
 void AsioLoop::Cancel(TimerId id) {
+  CheckOnLoop(*this);
   impl_->timers.Remove(id);
 }
 

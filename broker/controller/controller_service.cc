@@ -37,6 +37,7 @@ ControllerService::~ControllerService() {
 }
 
 void ControllerService::Submit(Decide decide, Done<Index> done) {
+  CheckOnLoop(scope_);
   if (!leads()) {
     return environment_.loop.Post([done = std::move(done)]() mutable {
       done(Fail(ErrorCode::kNotLeader, "this broker is not the controller"));
@@ -49,6 +50,7 @@ void ControllerService::Submit(Decide decide, Done<Index> done) {
 // Which version a broker knows that is not live counts no more: it may come back with another
 // program. Its journal stays what it was.
 metadata::ControllerView ControllerService::View() const {
+  CheckOnLoop(scope_);
   metadata::ControllerView view{.image = *environment_.machine.image(),
                                 .live = Live(),
                                 .settings = environment_.settings,
@@ -135,6 +137,7 @@ void ControllerService::OnOutcome(const raft::Entry& entry, const Status& outcom
 }
 
 Result<Quorum> ControllerService::DescribeQuorum() const {
+  CheckOnLoop(scope_);
   if (!leads()) return Fail(ErrorCode::kNotLeader, "this broker is not the controller");
   const raft::NodeStatus& status = group_->status();
   Quorum out{.leader = status.self.broker, .term = status.term, .commit = status.commit};
@@ -151,6 +154,7 @@ Result<Quorum> ControllerService::DescribeQuorum() const {
 }
 
 void ControllerService::ConfirmIndex(Callback<Index> done) {
+  CheckOnLoop(scope_);
   if (!leads()) return done(Fail(ErrorCode::kNotLeader, "this broker is not the controller"));
   group_->ReadIndex(std::move(done));
 }
@@ -178,6 +182,7 @@ void ControllerService::FailAll(const Error& error) {
 }
 
 void ControllerService::OnImage() {
+  CheckOnLoop(scope_);
   if (!leads()) return;
   Next();
   ProposeNextStep();

@@ -2,7 +2,7 @@
 // included), decides with metadata/controller/controller.h's pure functions, proposes, and answers
 // when the records are applied.
 //
-// On the worker's loop.
+// On the main loop.
 // 1. One decision is in flight: the next is made from the image that holds the last (else its
 //    records may be void).
 // 2. A request is answered once: with its outcome, or with kNotLeader when nothing of it was

@@ -1,7 +1,7 @@
 // CoordinatorPartitions: the partitions of one internal topic that have a replica on this broker,
 // and which of them a group or transactional id belongs to: the one that Java's hash of it names.
 //
-// The broker's loop. `State` derives from CoordinatorPartition; its replica owns it.
+// On the main loop. `State` derives from CoordinatorPartition; its replica owns it.
 #pragma once
 
 #include <algorithm>
@@ -56,6 +56,7 @@ class CoordinatorPartitions {
 
   // Nothing: the topic is not there.
   std::optional<PartitionId> PlaceOf(std::string_view key) const {
+    CheckOnLoop(environment_.loop);
     const auto topic = environment_.image()->FindTopic(topic_);
     if (!topic || topic->partitions.empty()) return std::nullopt;
     const auto count = static_cast<std::int32_t>(topic->partitions.size());
@@ -85,6 +86,7 @@ class CoordinatorPartitions {
   const std::map<PartitionId, State*>& all() const { return states_; }
   // Those that this broker coordinates.
   std::vector<State*> Led() const {
+    CheckOnLoop(environment_.loop);
     std::vector<State*> out;
     for (const auto& [place, state] : states_) {
       if (state->coordinator()) out.push_back(state);

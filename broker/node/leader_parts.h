@@ -1,6 +1,6 @@
 // LeaderParts: the main loop's side of leadership transfers, on request, away from an unfit broker,
-// and before a shutdown. The shards carry them out (leadership/shard/shard_leaders.h). It also holds what
-// the leaders of mirrored partitions do.
+// and before a shutdown. The shards carry them out (leadership/shard/shard_leaders.h). It also
+// holds what the leaders of mirrored partitions do.
 #pragma once
 
 #include <functional>

@@ -42,17 +42,15 @@ class SimNetwork::End final : public Transport {
   }
 
   void Deliver(BrokerId from, Lane lane, Frame frame) {
-    scope_.Post([this, from, lane, frame = std::move(frame)]() mutable {
+    Ask([this, from, lane, frame = std::move(frame)]() mutable {
       on_frame_(from, lane, std::move(frame));
     });
   }
   void Tell(PeerState state) {
-    scope_.Post([this, state] { on_peer_(state); });
+    Ask([this, state] { on_peer_(state); });
   }
   // In its own process, and never if that dies first.
-  void Ask(Thunk question) {
-    scope_.Post([question = std::move(question)]() mutable { question(); });
-  }
+  void Ask(Thunk question) { loop_.Post(scope_.Guard(std::move(question))); }
   void TellRefusal(BrokerId by, Refusal why) {
     if (!greeting_.refused) return;
     Ask([this, by, why = std::move(why)] { greeting_.refused(by, why); });

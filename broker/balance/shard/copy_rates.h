@@ -1,4 +1,4 @@
-// Passes the throttles of moves and the rate of catching up to replication. On the broker's loop.
+// Passes the throttles of moves and the rate of catching up to replication. On the shard's loop.
 #pragma once
 
 #include "metadata/configs/live_configs.h"

@@ -27,6 +27,7 @@ ConfirmCalls::ConfirmCalls(Environment environment) : environment_(std::move(env
 }
 
 void ConfirmCalls::Confirm(ConfirmRequest request, ConfirmationDone done) {
+  CheckOnLoop(scope_);
   const metadata::TopicPtr topic = environment_.image()->FindTopic(request.topic);
   if (!topic) {
     return scope_.Post(

@@ -1,7 +1,7 @@
 // TransactionConfirmer: how a partition's leader asks a transaction's coordinator, on whichever
 // broker, whether the partition is part of the transaction.
 //
-// The broker's loop. Source: KIP-890.
+// On the main loop; a shard has it as a Remote. Source: KIP-890.
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 // nothing changed, the copy has the same names and bytes as the folder, and all of it is durable
 // but for its own name.
 //
-// On the owner's loop; one call at a time. No completion runs after its end.
+// On the shard's loop; one call at a time. No completion runs after its end.
 #pragma once
 
 #include <cstdint>

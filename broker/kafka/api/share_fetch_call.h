@@ -4,8 +4,8 @@
 //                                 ▲                └─▶ wait for an opening, quorum, read or record
 //                                 └───────────────────────┘
 //
-// On the main loop; coordinator/share/shard/shard_share_fetch.h has each shard's part. Its timer, or its
-// question to a shard, keeps it alive.
+// On the main loop; coordinator/share/shard/shard_share_fetch.h has each shard's part. Its timer,
+// or its question to a shard, keeps it alive.
 // 1. Records are locked after rights and quota, for a live session, in the round that makes the
 //    answer. If that round is cut short, they are taken back before any later message of the
 //    session reaches their shard (safety rule Q5).

@@ -13,10 +13,10 @@
 // With Kronika's own field `restore`, a partition's records are batches of a backup (decision
 // 0035). With `condition`, the batch is appended only at the expected end (decision 0072).
 //
-// Each shard gets its batches of a request in one message (shard_append.h), which is sent inside
-// the call, so that appends happen in the order of arrival. acks=0 has no answer: an error closes
-// the connection. A partition that stands twice in a request gets none of its batches, and
-// INVALID_REQUEST for each.
+// On the request's loop. Each shard gets its batches in one message (shard/shard_append.h), which
+// is sent inside the call, so that appends happen in the order of arrival. acks=0 has no answer: an
+// error closes the connection. A partition that stands twice in a request gets none of its batches,
+// and INVALID_REQUEST for each.
 #include "proto/kafka/produce.h"
 
 #include <algorithm>
@@ -219,6 +219,12 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     services_.shards[shard].Ask<Results>(
         [batches = std::move(shares_[shard].batches), rules = rules](
             ShardServices& there, Callback<Results> answer) mutable {
+          if (KRONIKA_PLANTED("append-from-wrong-loop")) {
+            return there.asker.Send([&there, batches = std::move(batches), rules,
+                                     answer = std::move(answer)]() mutable {
+              AppendInShard(there, std::move(batches), rules, std::move(answer));
+            });
+          }
           AppendInShard(there, std::move(batches), std::move(rules), std::move(answer));
         },
         [self = shared_from_this(), shard](Result<Results> results) {

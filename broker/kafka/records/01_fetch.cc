@@ -12,8 +12,8 @@
 //   v18        a follower's high watermark, which is ignored (KIP-1166)
 //
 // read_committed ends at the last stable offset, and is told which transactions were aborted.
-// The waiting itself is in fetch_call.h. A replica id in the request changes only the right that
-// it needs: replicas do not use this API.
+// On the request's loop. The waiting itself is in fetch_call.h. A replica id in the request changes
+// only the right that it needs: replicas do not use this API.
 #include "proto/kafka/fetch.h"
 
 #include <memory>

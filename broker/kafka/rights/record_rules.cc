@@ -63,8 +63,8 @@ void ApplyRule(Check<kafka::AlterReplicaLogDirsRequest>& check) {
   check.AnswerWith(AnswerEachReplica(check.request(), deny));
 }
 
-// A denied topic has to stay in the request, and so in its session: records/fetch_call.cc asks for each
-// topic before it reads, and again before it answers.
+// A denied topic has to stay in the request, and so in its session: records/fetch_call.cc asks for
+// each topic before it reads, and again before it answers.
 void ApplyRule(Check<kafka::FetchRequest>&) {}
 
 void ApplyRule(Check<kafka::InitProducerIdRequest>& check) {

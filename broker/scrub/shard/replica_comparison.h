@@ -4,7 +4,8 @@
 //   then, if either has compacted: both digests of the fold
 //   where two differ: halves of the range, down to the first offset
 //
-// It knows replicas only by their answers. The own one is read to its end, whatever the peer does.
+// On the shard's loop. It knows replicas only by their answers. The own one is read to its end,
+// whatever the peer does.
 #pragma once
 
 #include <functional>

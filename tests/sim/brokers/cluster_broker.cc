@@ -182,8 +182,8 @@ broker::BrokerConfig SimBroker::ConfigOf(const metadata::Identity& identity) {
 }
 
 broker::ShardSeams SimBroker::AddShard(const std::shared_ptr<DurablePromises>& promises) {
-  FurtherShard& own =
-      *further_.emplace_back(std::make_unique<FurtherShard>(scheduler_, disk_, rng_->Next()));
+  FurtherShard& own = *further_.emplace_back(
+      std::make_unique<FurtherShard>(scheduler_, *loop_, disk_, rng_->Next()));
   own.loop.SetWallClockOffsetMs(clock_offset_ms_);
   if (plan_.groups_syncs) own.segment_files.GroupSyncs();
   own.further_files = further_disks_.OpenFor(own.loop, plan_.groups_syncs);
@@ -277,7 +277,7 @@ void SimBroker::ServeWhenReady() {
 
 void SimBroker::StopListening() {
   listens_ = false;
-  if (port_) port_->Die();
+  if (port_) scheduler_.Intervene([this] { port_->Die(); });
 }
 
 void SimBroker::FollowFitness() {

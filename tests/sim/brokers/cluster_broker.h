@@ -176,10 +176,10 @@ class SimBroker {
 
  private:
   struct FurtherShard {
-    FurtherShard(SimScheduler& scheduler, FakeDisk& disk, std::uint64_t seed)
+    FurtherShard(SimScheduler& scheduler, const SimLoop& main, FakeDisk& disk, std::uint64_t seed)
         : rng(seed),
-          loop(scheduler),
-          network_loop(scheduler),
+          loop(scheduler, {.process = main.id()}),
+          network_loop(scheduler, {.process = main.id()}),
           journal_files(disk, loop),
           segment_files(disk, loop) {}
 

@@ -8,6 +8,7 @@
 
 #include "base/fake/sim_loop.h"
 #include "base/runtime/asio_loop.h"
+#include "base/scope.h"
 
 namespace kronika::mailbox_test {
 namespace {
@@ -30,13 +31,43 @@ class MailboxTest : public testing::Test {
   SeededRng rng_{1};
   SimScheduler scheduler_{rng_};
   SimLoop first_{scheduler_};
-  SimLoop second_{scheduler_};
+  SimLoop second_{scheduler_, {.process = first_.id()}};
   const Mailbox::Ends ends_ =
       Mailbox::Connect(first_, second_, [this] { return milliseconds(rng_.Below(10)); });
   Mailbox* const here_ = ends_.first.get();
   Mailbox* const there_ = ends_.second.get();
   std::string seen_;
 };
+
+TEST_F(MailboxTest, AnotherLoopOfTheProcessMayNotUseAnEndOrAScope) {
+  Scope scope(first_);
+  const auto run_on = [this](Loop& loop, const std::function<void()>& use) {
+    loop.Post(use);
+    Run();
+  };
+  SimLoop harness(scheduler_);
+  const std::function<void()> uses[] = {[&] { here_->Send([] {}); }, [&] { scope.Post([] {}); },
+                                        [&] { scope.RunAfter({}, [] {}); }};
+  for (const auto& use : uses) {
+    run_on(first_, use);
+    run_on(harness, use);
+    run_on(second_, [&] { scheduler_.Intervene(use); });
+    EXPECT_DEATH(run_on(second_, use), "called from the wrong loop");
+  }
+}
+
+TEST(RealLoop, IsCurrentOnItsThreadAndWhileItDoesNotRun) {
+  AsioLoop loop;
+  std::vector<bool> seen;
+  const auto ask_here_and_there = [&] {
+    seen.push_back(loop.IsCurrent());
+    std::jthread([&] { seen.push_back(loop.IsCurrent()); }).join();
+  };
+  loop.Post(ask_here_and_there);
+  ASSERT_TRUE(loop.RunUntil([&] { return !seen.empty(); }, std::chrono::seconds(30)));
+  ask_here_and_there();
+  EXPECT_EQ(seen, (std::vector{true, false, true, true}));
+}
 
 TEST_F(MailboxTest, KeepsTheOrderWhateverTheDelays) {
   std::string sent;

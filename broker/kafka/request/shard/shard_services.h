@@ -1,4 +1,5 @@
-// ShardServices: what a Kafka handler finds in a shard, where its messages run (RecordServices::shards).
+// ShardServices: what a Kafka handler finds in a shard, where its messages run
+// (RecordServices::shards).
 //
 // On the shard's loop.
 #pragma once

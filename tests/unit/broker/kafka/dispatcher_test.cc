@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/kafka/api/handlers.h"
 #include "proto/kafka/api_versions.h"
 #include "proto/kafka/metadata.h"
 #include "tests/unit/broker/kafka/api/fake_cluster.h"
@@ -11,6 +12,14 @@ namespace kronika::broker {
 namespace {
 
 using Kind = net::Outcome::Kind;
+
+// A handler that a network loop runs does not compile if it uses a service of the main loop.
+template <class Request>
+concept CanCreateTopics = requires(kafka::Handler<Request>::Given given) { given.creator; };
+static_assert(CanCreateTopics<kafka::MetadataRequest>);
+static_assert(!CanCreateTopics<kafka::ProduceRequest> && !CanCreateTopics<kafka::FetchRequest>);
+// Nor does a network loop that leaves out a member.
+static_assert(!std::is_constructible_v<RecordServices, CommonServices>);
 
 // A frame with a version 1 header and `body`.
 Slice MakeFrame(std::int16_t key, std::int16_t version, std::string_view body = {}) {
@@ -31,6 +40,14 @@ class DispatcherTest : public testing::Test {
   }
   FakeCluster cluster;
 };
+
+TEST_F(DispatcherTest, OfANetworkLoopRefusesRequestsOfTheMainLoop) {
+  const Slice metadata = MakeFrame(3, 0, std::string(4, '\0'));
+  EXPECT_EQ(Send(metadata).kind, Kind::kReply);
+  const RecordServices& records = cluster.services;
+  cluster.dispatcher = std::make_unique<Dispatcher>(records);
+  EXPECT_EQ(Send(metadata).kind, Kind::kClose);
+}
 
 TEST_F(DispatcherTest, UnknownKeysAndVersionsCloseTheConnection) {
   for (const std::int16_t key : {-1, 4, 93, 127, 128, 500, 32767}) {

@@ -71,7 +71,7 @@ TEST_F(RestoreApi, ItTakesTheRightToAlterTheCluster) {
 }
 
 TEST_F(RestoreApi, AConditionalAppendNeedsThatRightAndAcksAll) {
-  Begin(metadata::kVersionOfSchemas);
+  Begin();
   Enforce();
   Allow(Operation::kAll, {metadata::ResourceType::kTopic, "whole"});
   const auto append = [&](std::int16_t acks) {
