@@ -5,10 +5,10 @@ kronika_library(kronika_raft DEPS kronika_wal kronika_raft_wire)
 add_subdirectory(core)
 kronika_sources(kronika_raft
   group_manager.cc message_router.cc snapshot_router.cc quiescence.cc peer_table.cc peer_link.cc agreed_clock.cc beats.cc sleep.cc stalls.cc
-  calls.cc leader_states.cc move_limit.cc group/group.cc group/group_checkpoint.cc group/pending_reads.cc group/write_admission.cc
+  calls.cc leader_states.cc move_limit.cc group/group.cc group/applied_state.cc group/pending_reads.cc group/write_admission.cc
   group/replica_record.cc snapshot/install_sender.cc snapshot/install_receiver.cc snapshot/install_pace.cc snapshot/install_report.cc
   wire/frame_bytes.cc wire/codec.cc wire/peer_contact.cc wire/peer_hello.cc wire/life_bytes.cc group/journal_log_store.cc
-  group/log_store.cc group/prefetch_groups.cc ticker.cc)
+  group/log_store.cc group/prefetch_groups.cc ticker.cc turns.cc peer_router.cc group_holds.cc)
 
 kronika_sources(kronika_fakes fake/fake_transport.cc fake/fake_log_store.cc)
 target_link_libraries(kronika_fakes PUBLIC kronika_raft)

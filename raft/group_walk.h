@@ -1,6 +1,6 @@
 // GroupWalk: goes through a manager's groups by id, over as many turns as its owner likes.
 //
-// On the worker's loop. It keeps only an id, so groups may come and go between two calls: one that
+// On the manager's loop. It keeps only an id, so groups may come and go between two calls: one that
 // is added ahead of the walk is visited, one behind it is not.
 #pragma once
 
@@ -15,16 +15,15 @@ class GroupWalk {
  public:
   static constexpr std::size_t kPerStep = 1'000;
 
-  // Null: there is none left.
-  Group* Next(GroupManager& groups) {
+  // `groups` is a GroupManager, or its GroupsById. Null: there is none left.
+  Group* Next(auto& groups) {
     Group* next = groups.After(last_);
     if (next) last_ = next->id();
     return next;
   }
 
   // Calls `visit(Group&)` for up to kPerStep groups. True: none is left.
-  template <class Visit>
-  bool Step(GroupManager& groups, const Visit& visit) {
+  bool Step(auto& groups, const auto& visit) {
     for (std::size_t left = kPerStep; left > 0; --left) {
       Group* next = Next(groups);
       if (!next) return true;

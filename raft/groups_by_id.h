@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <unordered_map>
 
@@ -21,11 +22,18 @@ class GroupsById {
   void Add(const std::shared_ptr<Group>& group) {
     ordered_.emplace(group->id(), group);
     hashed_.emplace(group->id(), group.get());
+    inactive_.insert(group->id());
   }
   void Remove(GroupId id) {
     hashed_.erase(id);
+    inactive_.erase(id);
     ordered_.erase(id);
   }
+  // `group` may have been removed, and another one added under its id.
+  void OnActive(const Group& group) {
+    if (Find(group.id()) == &group) inactive_.erase(group.id());
+  }
+  bool has_inactive() const { return !inactive_.empty(); }
   Group* Find(GroupId id) const {
     const auto found = hashed_.find(id);
     return found == hashed_.end() ? nullptr : found->second;
@@ -54,6 +62,7 @@ class GroupsById {
  private:
   std::map<GroupId, std::shared_ptr<Group>> ordered_;
   std::unordered_map<GroupId, Group*> hashed_;
+  std::set<GroupId> inactive_;
 };
 
 }  // namespace kronika::raft

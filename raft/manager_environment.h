@@ -1,5 +1,5 @@
 // What a GroupManager and its parts are given: options, seams, the owner's hooks, and the groups.
-// Everything here is used on the worker's loop.
+// Everything here is used on the manager's loop, which is its shard's.
 #pragma once
 
 #include <functional>
@@ -27,6 +27,10 @@ struct ManagerOptions {
   // Whose groups these are, and how many shards the broker has beside the main one (wire/links.h).
   std::size_t shard = 0;
   std::size_t shards = 0;
+
+  // A replica that was caught up within so many ticks is level with its leader: one second (SAFETY
+  // A13).
+  int LevelTicks() const { return static_cast<int>(std::chrono::seconds(1) / tick); }
 };
 
 struct ManagerEnvironment {
@@ -40,9 +44,11 @@ struct ManagerEnvironment {
 // What the manager reports to the broker, and asks of it. Each may be empty.
 struct ManagerHooks {
   std::function<void(GroupId)> group_added;
+  // The log store failed for good; set by GroupManager::Start().
+  std::function<void(const Error&)> store_failed;
   // A group is awake again after GroupManager::is_at_rest().
   std::function<void()> rest_ended;
-  // A leader is of another history than its replica here. The owner calls Freeze().
+  // A leader is of another history than its replica here. The owner freezes the groups.
   std::function<void(const Divergence&)> diverged;
   // The peer's liveness stream has closed.
   std::function<void(BrokerId)> peer_lost;

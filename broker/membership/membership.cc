@@ -32,7 +32,7 @@ void ClusterMembership::OnTimer() {
   scope_.RunAfterPeriod(kMembershipPeriod, [this] { OnTimer(); });
   if ((!registered_ || lacks_data_dirs_) && !asking_) Register();
   if (!environment_.service.leads()) return;
-  environment_.service.PursueOwnWish(environment_.groups.LevelTicks());
+  environment_.service.PursueOwnWish(environment_.groups.options().LevelTicks());
   environment_.service.Heard(environment_.self.broker);
   environment_.service.Can(environment_.self.broker, environment_.abilities);
   for (const auto& peer : environment_.groups.peers().All()) {

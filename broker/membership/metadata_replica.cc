@@ -58,7 +58,7 @@ void MetadataReplica::AskBeforeVoting() {
     return out;
   };
   auto may_vote = [this] {
-    environment_.groups.ReleaseVotes();
+    environment_.groups.holds().ReleaseVotes();
     if (auto spec = std::exchange(founding_, std::nullopt)) AddGroup(std::move(*spec));
     admission_.reset();
   };
@@ -69,7 +69,7 @@ void MetadataReplica::AskBeforeVoting() {
 }
 
 void MetadataReplica::JoinAs(raft::ReplicaId replica) {
-  environment_.groups.ReleaseVotes();
+  environment_.groups.holds().ReleaseVotes();
   AddGroup({.id = kMetadataGroup, .self = replica, .created = raft::Created{.self = replica}});
 }
 
@@ -80,7 +80,7 @@ void MetadataReplica::Stop() {
   if (!metadata) return;
   environment_.on_group(nullptr);
   machine_->Stop();
-  stopped_machine_ = metadata->ReleaseStateMachine();
+  stopped_machine_ = metadata->applied().ReleaseMachine();
   environment_.groups.CloseGroup(kMetadataGroup);
 }
 

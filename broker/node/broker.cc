@@ -367,7 +367,7 @@ void Broker::Stop(Done<void> done) {
 }
 
 void Broker::OnDecommissioned() {
-  groups_->StandAside();
+  groups_->holds().StandAside();
   member_.End();
   shards_->all().SendAll([](Shard& shard) { shard.Decommission(); });
   if (hooks_.on_decommissioned) hooks_.on_decommissioned();

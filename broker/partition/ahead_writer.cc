@@ -16,7 +16,7 @@ void AheadWriter::OnTimer() {
       std::exchange(moving_to_journal_, true))
     return;
   std::vector<wal::JournalEntry> entries;
-  for (raft::Entry& entry : log_.group()->DurableUnapplied())
+  for (raft::Entry& entry : log_.group()->applied().DurableUnapplied())
     entries.push_back(raft::ToJournal(std::move(entry)));
   log_.environment().take_payloads(log_.group_id(), std::move(entries),
                                    [this, owner = log_.watch()](const Status& taken) {

@@ -217,9 +217,9 @@ void ReplicaLog::MakeManifestDurable(Callback<void> done, int tries) {
   static constexpr Duration kTryAgain = std::chrono::milliseconds(20);
   if (!group_ || !local_)
     return done(Fail(ErrorCode::kUnavailable, "the partition log is being replaced by a snapshot"));
-  group_->CheckpointBetween(
+  group_->applied().CheckpointBetween(
       [this, owner = lifetime_.watch(), tries, tell_log = local_->OnManifestStored(),
-       done = std::move(done)](Result<raft::Group::Checkpointed> made) mutable {
+       done = std::move(done)](Result<raft::Checkpointed> made) mutable {
         if (owner.ended()) return done(PartitionClosed());
         const bool soon = !made && (made.error().code == ErrorCode::kBusy ||
                                     made.error().code == ErrorCode::kUnavailable);

@@ -161,7 +161,7 @@ std::unique_ptr<raft::InstallSink> SnapshotInstaller::OpenSink(const raft::LogSt
   // An install would take the log away from under the reading of the kept state.
   if (!log_.local() || log_.state() == ReplicaState::kReadingState)
     return std::make_unique<Refusal>(environment.loop, "the partition log is not open yet");
-  const raft::LogStart own = log_.group() ? log_.group()->applied_start() : raft::LogStart{};
+  const raft::LogStart own = log_.group() ? log_.group()->applied().start() : raft::LogStart{};
   if (own.index > start.index) return std::make_unique<Refusal>(environment.loop, kCaughtUp);
   if (discarding_)
     return std::make_unique<Refusal>(environment.loop, "an earlier snapshot is being deleted");

@@ -340,7 +340,7 @@ void Survivor::InstallMetadata(const std::shared_ptr<Beginning>& beginning) {
         raft::Group* metadata = !owner.ended() ? environment_.groups.Find(kMetadataGroup) : nullptr;
         if (!metadata) return;
         if (!staged) return end(std::move(staged));
-        metadata->AdoptInstall(MetadataStartOf(*beginning->first), "", end);
+        metadata->applied().AdoptInstall(MetadataStartOf(*beginning->first), "", end);
       });
 }
 

@@ -44,7 +44,7 @@ Uuid TopicOf(GroupId group, const metadata::Image& applied, const metadata::Imag
 metadata::ImagePtr Survivor::ImageOfLog() const {
   raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
   const metadata::ImagePtr& applied = environment_.machine.image();
-  return metadata ? WithAll(applied, metadata->DurableUnapplied()) : applied;
+  return metadata ? WithAll(applied, metadata->applied().DurableUnapplied()) : applied;
 }
 
 void Survivor::Describe(Callback<Survey> done) {
@@ -85,7 +85,7 @@ Survey Survivor::JoinSurveys(std::vector<ShardSurvey> shards) const {
   raft::Group* metadata = groups.Find(kMetadataGroup);
   if (metadata == nullptr) return out;
   const metadata::ImagePtr& applied = environment_.machine.image();
-  const auto unapplied = metadata->DurableUnapplied();
+  const auto unapplied = metadata->applied().DurableUnapplied();
   out.image = WithoutTokens(*WithAll(applied, unapplied));
   out.replicas.push_back(DescribeLog(*metadata, unapplied));
   for (ShardSurvey& shard : shards) {

@@ -167,7 +167,7 @@ void Checkpointer::Begin(const std::shared_ptr<Pass>& pass) {
   added_.clear();
   // In the turn that found no creation pending: a later image may have one (SAFETY A3).
   const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
-  if (metadata != nullptr && metadata->wrote_since_checkpoint()) {
+  if (metadata != nullptr && metadata->applied().wrote_since_checkpoint()) {
     pass->groups.push_back(kMetadataGroup);
     ++pass->started;
     StartGroup(pass, kMetadataGroup, kBusyGroupTries);
@@ -191,7 +191,7 @@ void Checkpointer::RecordAgain(const std::shared_ptr<Pass>& pass) {
 void Checkpointer::FindGroups(const std::shared_ptr<Pass>& pass) {
   RunInSteps(scope_, "starting a checkpoint", [this, pass, walk = raft::GroupWalk()]() mutable {
     const bool is_last = walk.Step(environment_.groups, [&](const raft::Group& group) {
-      if (group.id() != kMetadataGroup && group.wrote_since_checkpoint())
+      if (group.id() != kMetadataGroup && group.applied().wrote_since_checkpoint())
         pass->groups.push_back(group.id());
     });
     pass->found_all = is_last;
@@ -230,7 +230,7 @@ void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, GroupId id, int
   raft::Group* group = environment_.groups.Find(id);
   if (group == nullptr || added_.contains(id)) return GroupDone(pass, {});
   // While a broker catches up some group is always swapping an install in, and no pass would end.
-  if (!group->may_checkpoint() && tries > 0) {
+  if (!group->applied().may_checkpoint() && tries > 0) {
     scope_.RunAfter(kBusyGroupPause, [this, pass, id, tries] { StartGroup(pass, id, tries - 1); });
     return;
   }
@@ -241,18 +241,18 @@ void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, GroupId id, int
     GroupDone(pass, {});
   };
   auto store = scope_.Guard([this, pass, id,
-                             applied](Result<raft::Group::Checkpointed> captured) {  // 2
+                             applied](Result<raft::Checkpointed> captured) {  // 2
     if (!captured) return GroupFailed(pass, id, std::move(captured).error());
     pass->applied.emplace_back(id, captured->applied);
     environment_.kv.Apply(std::move(captured->batch), Durability::kBuffered, scope_.Guard(applied));
   });
   if (Thunk tell = environment_.on_capture ? environment_.on_capture(id) : Thunk())
     pass->when_durable.push_back(std::move(tell));
-  group->Checkpoint(std::move(store));
+  group->applied().Checkpoint(std::move(store));
 }
 
 void Checkpointer::GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Error error) {
-  if (raft::Group* group = environment_.groups.Find(id)) group->CheckpointFailed();
+  if (raft::Group* group = environment_.groups.Find(id)) group->applied().CheckpointFailed();
   GroupDone(pass, std::unexpected(std::move(error)));
 }
 
@@ -287,7 +287,7 @@ bool Checkpointer::ReleaseSome(Pass& pass) {
     if (!pass.status) {
       // What it captured lies in the store; nobody has released it.
       raft::Group* group = environment_.groups.Find(id);
-      if (group) group->CheckpointAgain();
+      if (group) group->applied().CheckpointAgain();
     } else if (!added_.contains(id)) {
       environment_.journal.ReleaseTo(id, applied);  // 3
     }

@@ -234,7 +234,7 @@ void Replicas::PursueWish(const metadata::PartitionRef& place) {
                                                  metadata::IsUnderRepair(place.partition->members));
   if (!wish || !group->status().serving) return;
   auto step = metadata::NextWishStep(place.partition->members, group->node().status(),
-                                     environment_.groups.LevelTicks());
+                                     environment_.groups.options().LevelTicks());
   if (step.done) return environment_.report_membership(group->id(), wish->metadata_index);
   if (!step.propose) return;
   auto proposed = group->ProposeMembership(std::move(*step.propose));

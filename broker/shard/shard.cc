@@ -82,7 +82,7 @@ raft::GroupManager& Shard::MakeGroups(const WatchLog& watch_log) {
       raft::ManagerEnvironment{seams_.loop, seams_.transport, *store_, seams_.rng, seams_.log},
       config_.self, options);
   groups_->snapshots().ShareLimits(config_.limits.copies);
-  groups_->HoldAll();
+  groups_->holds().HoldAll();
   groups_->hooks().journal = [this] {
     return raft::Life{.boot_epoch = config_.boot_epoch,
                       .process_nonce = config_.process_nonce,
@@ -253,7 +253,8 @@ void Shard::Start() {
 void Shard::FollowImage() {
   groups_->peers().SetMetadataIndex(image_->applied.value);
   groups_->peers().SetGeneration(image_->generation);
-  if (image_->format_version >= metadata::kVersionOfTermIdentities) groups_->DrawIdentities();
+  if (image_->format_version >= metadata::kVersionOfTermIdentities)
+    groups_->holds().DrawIdentities();
 }
 
 void Shard::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
@@ -292,7 +293,7 @@ void Shard::CheckJournaled() {
 
 // A broker that replays serves no clients yet, and so must not lead.
 void Shard::ReleasePartitions() {
-  if (state_.is_registered && !backlog_replay_->IsWorking()) groups_->ReleasePartitions();
+  if (state_.is_registered && !backlog_replay_->IsWorking()) groups_->holds().ReleasePartitions();
 }
 
 void Shard::SendStatus() {
@@ -327,7 +328,7 @@ ShardSymptoms Shard::ObserveDisk() const {
 }
 
 void Shard::Decommission() {
-  groups_->StandAside();
+  groups_->holds().StandAside();
   member_.End();
   replicas_->RemoveAll();
 }

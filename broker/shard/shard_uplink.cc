@@ -28,7 +28,7 @@ void ShardUplink::Connect(raft::GroupManager& groups, const MainState& state,
   groups.leader_states().SetUpstream([this](auto change) {
     main_groups_->Send([change = std::move(change)](raft::GroupManager& main) mutable {
       change(main.leader_states());
-      main.SpreadLeaders();
+      main.turns().ScheduleTurnEnd();  // which sends the change to the peers
     });
   });
   raft::ManagerHooks& hooks = groups.hooks();

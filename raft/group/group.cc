@@ -52,12 +52,10 @@ Group::Group(const GroupEnvironment& environment, GroupSpec spec,
       created_(std::move(spec.created)),
       succeeds_(spec.succeeds),
       hard_state_(spec.recovered.hard_state),
-      applied_term_(spec.recovered.start.term),
       account_(environment.admission, spec.id, spec.recovered.entries),
       node_(spec.self, environment.options, std::move(spec.recovered), environment.rng),
       status_(node_.status()),
-      state_machine_(std::move(state_machine)),
-      applied_(status_.applied) {
+      applied_(environment, *this, node_, hard_state_, std::move(state_machine)) {
   account_.CountCommitted(node_.commit());
 }
 
@@ -68,6 +66,7 @@ Group::~Group() {
 }
 
 void Group::Start() {
+  CheckOnLoop(loop_);
   if (!created_) return Activate();
   first_life_ = true;
   store_.Append({.group = id_, .created = std::move(created_), .removed = succeeds_},
@@ -81,7 +80,7 @@ void Group::Start() {
 
 void Group::Activate() {
   active_ = true;
-  state_machine_->OnStatus(status_);
+  applied_.machine().OnStatus(status_);
   host_.StatusChanged(*this);
   if (first_life_) CampaignIfFirst();
   host_.MarkDirty(*this);
@@ -105,6 +104,7 @@ void Group::RepeatPreVote(std::uint64_t shared) {
 }
 
 void Group::SetAside() {
+  CheckOnLoop(loop_);
   aside_ = true;
   silence_ = Silence::kAll;
   if (!active_) return;
@@ -120,13 +120,14 @@ void Group::Freeze() {
 }
 
 bool Group::Settled() const {
-  return active_ && !adopting_ && !queued_ && status_.durable == status_.last &&
+  return active_ && !applied_.adopting() && !queued_ && status_.durable == status_.last &&
          status_.applied == status_.commit;
 }
 
 void Group::GoOnAlone(Term term, std::uint64_t number) {
+  CheckOnLoop(loop_);
   KRONIKA_CHECK(silent() && Settled());
-  AwakeNode().GoOnAlone(term, number, AppendTime());
+  AwakeNode().GoOnAlone(term, number, applied_.NextAppendTime());
   host_.MarkDirty(*this);
 }
 
@@ -139,15 +140,15 @@ void Group::Release() {
 }
 
 void Group::Tick(std::uint64_t shared) {
-  if (!active_ || silence_ != Silence::kNone || adopting_) return;
+  if (!active_ || silence_ != Silence::kNone || applied_.adopting()) return;
   node_.Tick(shared);
   RepeatPreVote(shared);
   if (node_.HasReady()) host_.MarkDirty(*this);
 }
 
 bool Group::AtRest() const {
-  return active_ && silence_ == Silence::kNone && !adopting_ && held_back_.empty() &&
-         reads_.empty() && node_.AtRest();
+  return active_ && silence_ == Silence::kNone && !applied_.adopting() &&
+         !applied_.has_held_back() && reads_.empty() && node_.AtRest();
 }
 
 // The ages with which a group wakes are those of its peers' brokers, and it must not sleep again on
@@ -169,7 +170,8 @@ void Group::Step(Message message) {
     return host_.Diverged({id_, message.from.broker, *from, !IsElection(message.type)});
   // A leader is alive. Each further refusal would double the pause before the next campaign (B8).
   if (message.type == MessageType::kPreVoteResponse && message.busy) pre_vote_repeats_left_ = 0;
-  if (message.type == MessageType::kAppend && (adopting_ || !account_.AdmitAppend(message))) {
+  if (message.type == MessageType::kAppend &&
+      (applied_.adopting() || !account_.AdmitAppend(message))) {
     AwakeNode().Step(std::move(message), Node::Entries::kRefuse);
   } else {
     AwakeNode().Step(std::move(message));
@@ -177,14 +179,10 @@ void Group::Step(Message message) {
   host_.MarkDirty(*this);
 }
 
-std::int64_t Group::AppendTime() {
-  last_append_time_ms_ = std::max(last_append_time_ms_, host_.AgreedWallMs());
-  return last_append_time_ms_;
-}
-
 Result<Index> Group::Propose(EntryType type, Slice payload, std::uint32_t crc) {
+  CheckOnLoop(loop_);
   PrefetchGroups(std::array{this});
-  if (!active_ || adopting_)
+  if (!active_ || applied_.adopting())
     return Fail(ErrorCode::kNotLeader, "the replica is starting or applying a snapshot; retry");
   const bool metadata = id_ == kMetadataGroup;
   if (payload.size() > (metadata ? store_.SmallEntryBytesMax() : store_.EntryBytesMax())) {
@@ -195,27 +193,29 @@ Result<Index> Group::Propose(EntryType type, Slice payload, std::uint32_t crc) {
   if (type == EntryType::kData && account_.HasToCommitFirst(bytes))
     return Fail(ErrorCode::kBusy, "the remaining journal space is reserved for other partitions");
   KRONIKA_TRY(account_.Admit(bytes, EntriesOf::kOwnProposal));
-  auto index = AwakeNode().Propose(type, std::move(payload), AppendTime(), crc);
+  auto index = AwakeNode().Propose(type, std::move(payload), applied_.NextAppendTime(), crc);
   if (!index) return index;
-  if (type == EntryType::kControl) frees_ = *index;
+  if (type == EntryType::kControl) proposed_control_ = *index;
   account_.CountAdmitted(bytes);
   host_.MarkDirty(*this);
   return index;
 }
 
 Result<Index> Group::ProposeMembership(Membership target) {
-  if (!active_ || adopting_)
+  CheckOnLoop(loop_);
+  if (!active_ || applied_.adopting())
     return Fail(ErrorCode::kNotLeader, "the replica is starting or applying a snapshot; retry");
-  if (!target.IsVoter(self_) && !state_machine_->PrepareTransfer())
+  if (!target.IsVoter(self_) && !applied_.machine().PrepareTransfer())
     return Fail(ErrorCode::kBusy,
                 "the leadership transfer is waiting for the leader's clients; retry");
-  auto index = AwakeNode().ProposeMembership(std::move(target), AppendTime());
+  auto index = AwakeNode().ProposeMembership(std::move(target), applied_.NextAppendTime());
   if (index) host_.MarkDirty(*this);
   return index;
 }
 
 void Group::ReadIndex(Done<Index> done) {
-  if (!active_ || adopting_) {
+  CheckOnLoop(loop_);
+  if (!active_ || applied_.adopting()) {
     return loop_.Post([done = std::move(done)]() mutable {
       done(Fail(ErrorCode::kNotLeader, "the replica is starting or applying a snapshot; retry"));
     });
@@ -226,20 +226,22 @@ void Group::ReadIndex(Done<Index> done) {
 }
 
 void Group::Campaign(std::optional<Term> above) {
-  if (!active_ || silence_ != Silence::kNone || adopting_) return;
+  CheckOnLoop(loop_);
+  if (!active_ || silence_ != Silence::kNone || applied_.adopting()) return;
   above ? AwakeNode().CampaignAbove(*above) : AwakeNode().Campaign();
   host_.MarkDirty(*this);
 }
 
 Status Group::TransferLeadership(BrokerId to) {
-  if (!active_ || adopting_)
+  CheckOnLoop(loop_);
+  if (!active_ || applied_.adopting())
     return Fail(ErrorCode::kNotLeader, "the replica is starting or applying a snapshot; retry");
   const auto& voters = status_.membership.voters;
   const auto voter = std::ranges::find(voters, to, &ReplicaId::broker);
   if (voter == voters.end())
     return Fail(ErrorCode::kInvalidArgument,
                 "leadership can be transferred only to a voting replica");
-  if (!state_machine_->PrepareTransfer())
+  if (!applied_.machine().PrepareTransfer())
     return Fail(ErrorCode::kBusy,
                 "the leadership transfer is waiting for the leader's clients; retry");
   KRONIKA_TRY(AwakeNode().TransferLeadership(*voter));
@@ -266,17 +268,21 @@ void Group::Process() {
       Ready ready = node_.TakeReady();
       if (ready.write.id != 0) Persist(std::move(ready.write));  // 1
       for (auto& message : ready.messages) {                     // 2
-        if (message.type == MessageType::kAppend) message.hint_index = frees_;
+        if (message.type == MessageType::kAppend)
+          message.hint_index = std::max(proposed_control_, applied_.last_control());
         host_.Send(*this, std::move(message));
       }
-      Hold(ready.committed);                                                      // 3
+      if (!ready.committed.empty()) {  // 3
+        account_.CountCommitted(ready.committed.back().index);
+        applied_.OnCommitted(ready.committed);
+      }
       for (const ReadGrant& grant : ready.reads) reads_.OnGrant(grant);           // 4
       for (const auto& wanted : ready.entries_wanted) ReadForFollower(wanted);    // 5
       for (ReplicaId to : ready.installs_wanted) host_.InstallWanted(*this, to);  // 6
       changed = changed || ready.role_changed;
     }
     ReadStatus();
-    if (ApplyDurable()) ReadStatus();  // 7
+    if (applied_.ApplyUpTo(status_.durable)) ReadStatus();  // 7
   } while (node_.HasReady());
   changed = changed || served != status_.serving || lost != status_.lost_quorum ||
             epoch != status_.leader_epoch || membership_version != status_.membership_version;
@@ -284,11 +290,11 @@ void Group::Process() {
     host_.LeadershipGained(*this);
   }
   if (changed) {  // 8
-    state_machine_->OnStatus(status_);
+    applied_.machine().OnStatus(status_);
     host_.StatusChanged(*this);
   }
-  reads_.OnApplied(applied_);
-  state_machine_->OnAdvance(status_);
+  reads_.OnApplied(applied_.index());
+  applied_.machine().OnAdvance(status_);
 }
 
 void Group::ReadStatus() {
@@ -297,7 +303,7 @@ void Group::ReadStatus() {
 }
 
 void Group::Persist(Write write) {
-  wrote_since_checkpoint_ = true;
+  applied_.OnWritten();
   account_.CountAppended(write);
   NoteCommit(write, hard_state_, node_.commit());
   std::uint64_t id = write.id;
@@ -311,35 +317,6 @@ void Group::Persist(Write write) {
                 });
 }
 
-void Group::Hold(std::vector<Entry>& committed) {
-  if (committed.empty()) return;
-  account_.CountCommitted(committed.back().index);
-  for (const Entry& entry : committed) entry.payload.Prefetch();
-  held_back_.Append(std::move(committed));
-}
-
-// Only what this replica's own log has: then whatever is captured of the state may be made durable
-// at once (SAFETY A6), and no checkpoint waits for writes that wait for a checkpoint (B11).
-bool Group::ApplyDurable() {
-  Index before = applied_;
-  while (!held_back_.empty() && !adopting_ && held_back_.front().index <= status_.durable) {
-    Entry entry = std::move(held_back_.front());
-    held_back_.pop_front();
-    KRONIKA_CHECK(entry.index == applied_ + 1, "entries are applied in order");
-    last_append_time_ms_ = std::max(last_append_time_ms_, entry.append_time_ms);
-    if (entry.type == EntryType::kControl) frees_ = std::max(frees_, entry.index);
-    state_machine_->Apply(entry);
-    applied_ = entry.index;
-    applied_term_ = entry.term;
-  }
-  if (applied_ == before) return false;
-  // A checkpoint that captured less has not released these.
-  wrote_since_checkpoint_ = true;
-  node_.OnApplied(applied_);
-  node_.Compact(applied_, host_.TailBytes());
-  return true;
-}
-
 void Group::ReadForFollower(const EntriesWanted& wanted) {
   auto given = [self = weak_from_this(), to = wanted.to,
                 first = wanted.first](Result<std::vector<Entry>> entries) {
@@ -351,12 +328,6 @@ void Group::ReadForFollower(const EntriesWanted& wanted) {
     group->host_.MarkDirty(*group);
   };
   store_.Read(id_, wanted.first, wanted.last, wanted.bytes_max, std::move(given));
-}
-
-std::vector<Entry> Group::DurableUnapplied() const {
-  std::vector<Entry> out = node_.Unapplied();
-  std::erase_if(out, [this](const Entry& entry) { return entry.index > status_.durable; });
-  return out;
 }
 
 }  // namespace kronika::raft

@@ -1,13 +1,11 @@
 // Group: one replica of one Raft group, driven: persist → send → apply, in the order of the Ready
 // contract.
 //
-// Runs on its manager's loop.
+// Runs on its manager's loop, which is its shard's.
 // 1. Nothing of the group leaves before its `created` record is durable (SAFETY A3).
 // 2. A write and the messages beside it start together; what a write justifies comes out of the
 //    core only after it is durable (SAFETY A2).
-// 3. Committed entries reach the state machine in order and only when this replica's own log has
-//    them, so that everything applied may reach segments and the Kv store (SAFETY A6).
-// 4. A group at rest may sleep: nobody ticks it, and its manager vouches for it and hears its peers
+// 3. A group at rest may sleep: nobody ticks it, and its manager vouches for it and hears its peers
 //    (sleep.h). Whatever is to change it wakes it first, with the ages that it would have had.
 #pragma once
 
@@ -18,11 +16,10 @@
 #include <utility>
 
 #include "base/loop.h"
-#include "base/queue.h"
 #include "raft/core/node.h"
+#include "raft/group/applied_state.h"
 #include "raft/group/log_store.h"
 #include "raft/group/pending_reads.h"
-#include "raft/group/state_machine.h"
 #include "raft/group/write_admission.h"
 
 namespace kronika::raft {
@@ -124,8 +121,8 @@ class Group : public std::enable_shared_from_this<Group> {
   // The manager's, at tick `now`. Everybody has everything, so memory keeps no entry.
   void FallAsleep(std::uint64_t now) {
     asleep_since_ = now;
-    slept_at_ = applied_;
-    node_.Compact(applied_, 0);
+    slept_at_ = applied_.index();
+    node_.Compact(slept_at_, 0);
   }
   void Age(std::uint64_t now, const std::function<std::int64_t(BrokerId)>& silence);
   void Wake() { asleep_since_.reset(), rested_ = 0; }
@@ -146,38 +143,6 @@ class Group : public std::enable_shared_from_this<Group> {
   bool MarkQueued() { return !std::exchange(queued_, true); }
   void Process();
 
-  // Whether an install of that leader is of this replica's history. If not, the host is told.
-  bool MayInstall(BrokerId leader, const LogStart& start);
-  // The state machine has found that it is not, although the terms do not show it.
-  void OnOtherRecords(BrokerId leader) { host_.Diverged({id_, leader, applied_, true}); }
-  // Follower side of an install: nothing is stepped while it is under way. Its record may have
-  // to wait for room in the log store, so checkpoints go on until it is durable; the swap behind it
-  // waits for one that is capturing the old state, and for nothing else but the disk.
-  void AdoptInstall(LogStart start, std::string manifest, Done<void> done);
-
-  // Captures the state, which is never ahead of what this replica's own log has durably. The batch
-  // goes to the Kv store; `applied` is then what recovery starts from.
-  struct Checkpointed {
-    KvBatch batch;
-    Index applied;
-  };
-  void Checkpoint(Done<Checkpointed> done);
-  // The same for who makes the batch durable by itself, between two checkpoints: the next one takes
-  // the group again.
-  void CheckpointBetween(Done<Checkpointed> done);
-  // What Checkpoint captured did not reach the store, so the next one has to take this group again:
-  // its records must not be passed by a mark that leaves it out.
-  void CheckpointFailed() {
-    wrote_since_checkpoint_ = true;
-    if (std::exchange(captured_, false)) state_machine_->CheckpointFailed();
-  }
-  // The checkpoint ended before the log was released as far as the last one captured.
-  void CheckpointAgain() { wrote_since_checkpoint_ = true; }
-  // Else Checkpoint() is refused for the moment.
-  bool may_checkpoint() const { return !swapping_ && !capturing_; }
-  // Whether anything was written to the log, or applied, since the last Checkpoint call.
-  bool wrote_since_checkpoint() const { return wrote_since_checkpoint_; }
-
   GroupId id() const { return id_; }
   // It is the metadata group, or of an internal topic (wire/links.h).
   bool uses_main_link() const { return uses_main_link_; }
@@ -185,8 +150,6 @@ class Group : public std::enable_shared_from_this<Group> {
   void UseMainLink() { uses_main_link_ = true; }
   Generation generation() const { return generation_; }
   ReplicaId self() const { return self_; }
-  // The entries that are on this disk and not applied, committed or not.
-  std::vector<Entry> DurableUnapplied() const;
   // With the ages of now.
   const Node& node() {
     if (asleep()) host_.Age(*this);
@@ -200,13 +163,7 @@ class Group : public std::enable_shared_from_this<Group> {
   std::int64_t AgreedWallMs() const { return host_.AgreedWallMs(); }
   const NodeStatus& status() const { return status_; }
   const WriteAccount& account() const { return account_; }
-  StateMachine& state_machine() { return *state_machine_; }
-  // For one that has to outlive its group, which may only be destroyed afterwards.
-  std::unique_ptr<StateMachine> ReleaseStateMachine() { return std::move(state_machine_); }
-  // The applied point, as an install would start from it.
-  LogStart applied_start() const {
-    return {applied_, applied_term_, status_.membership, node_.terms().UpTo(applied_)};
-  }
+  auto& applied(this auto& self) { return self.applied_; }
 
  private:
   friend void PrefetchGroups(std::span<Group* const> groups);
@@ -216,12 +173,7 @@ class Group : public std::enable_shared_from_this<Group> {
   void RepeatPreVote(std::uint64_t shared);
   void ReadStatus();
   void Persist(Write write);
-  void Hold(std::vector<Entry>& committed);
-  // Whether anything was applied.
-  bool ApplyDurable();
-  void Swap(LogStart start, std::string manifest, Done<void> done);
   void ReadForFollower(const EntriesWanted& wanted);
-  std::int64_t AppendTime();
 
   // The completion of a write touches only the first four, so they lie together.
   GroupHost& host_;
@@ -237,12 +189,11 @@ class Group : public std::enable_shared_from_this<Group> {
   std::optional<Created> created_;
   const bool succeeds_;
   HardState hard_state_;  // as last handed to the log store
-  Term applied_term_;
-  Term led_term_;  // told as gained
+  Term led_term_;         // told as gained
   WriteAccount account_;
   Node node_;
   NodeStatus status_;
-  std::unique_ptr<StateMachine> state_machine_;
+  AppliedState applied_;
   bool active_ = false;
   Silence silence_ = Silence::kNone;
   bool aside_ = false;
@@ -250,16 +201,7 @@ class Group : public std::enable_shared_from_this<Group> {
   Index slept_at_;  // the last index when it last fell asleep
   bool first_life_ = false;
   int pre_vote_repeats_left_ = 0;
-  bool adopting_ = false;   // from the call of AdoptInstall to its end
-  bool swapping_ = false;   // its record is durable
-  bool capturing_ = false;  // a checkpoint waits for the state machine
-  Thunk swap_;              // waits for the end of that
-  bool wrote_since_checkpoint_ = true;
-  bool captured_ = false;   // the last Checkpoint() asked the state machine
-  Queue<Entry> held_back_;  // committed, but not in this replica's own log yet
-  Index applied_;
-  std::int64_t last_append_time_ms_ = 0;
-  Index frees_;  // the newest control entry that is known here
+  Index proposed_control_;  // the last control entry that was proposed here
   PendingReads reads_;
 };
 

@@ -10,7 +10,7 @@ void PrefetchGroups(std::span<Group* const> groups) {
   for (const Group* group : groups) Prefetch(*group);
   for (const Group* group : groups) {
     group->account_.Prefetch();
-    PrefetchEnds(group->held_back_);
+    group->applied_.Prefetch();
     for (const ReplicaStatus& replica : group->status_.replicas) Prefetch(replica);
     group->node_.Prefetch(1);
   }

@@ -62,10 +62,10 @@ Result<InstallReceiver::RunPtr> InstallReceiver::RunFor(BrokerId from, const Ins
   }
   if (chunk.sequence != 0 || !chunk.start)
     return RefuseChunk("the receiving broker has no such snapshot transfer in progress");
-  if (!group->MayInstall(from, *chunk.start))
+  if (!group->applied().MayInstall(from, *chunk.start))
     return RefuseChunk("the snapshot diverges from the receiving replica's log");
   runs_.erase(chunk.group);  // its sink ends before the next one begins
-  auto sink = group->state_machine().OpenInstallSink(*chunk.start);
+  auto sink = group->applied().machine().OpenInstallSink(*chunk.start);
   return runs_[chunk.group] =
              std::make_shared<Run>(Run{from, AnswerTo(chunk), *chunk.start, std::move(sink)});
 }
@@ -90,7 +90,8 @@ void InstallReceiver::StageNext(const RunPtr& run) {
 void InstallReceiver::OnStaged(const RunPtr& run, const Status& staged) {
   if (!staged) {
     Group* group = hooks_.find(run->answer.group);
-    if (group && staged.error().code == ErrorCode::kFenced) group->OnOtherRecords(run->sender);
+    if (group && staged.error().code == ErrorCode::kFenced)
+      group->applied().OnOtherRecords(run->sender);
     return End(run, staged);
   }
   InstallAnswer answer = run->answer;
@@ -109,10 +110,11 @@ void InstallReceiver::Adopt(const RunPtr& run, Result<std::string> manifest) {
   Group* group = hooks_.find(run->answer.group);
   if (!manifest) return End(run, std::unexpected(std::move(manifest).error()));
   // A broker that was held meanwhile keeps its logs as they are.
-  if (!group || group->silent() || !group->MayInstall(run->sender, run->start))
+  if (!group || group->silent() || !group->applied().MayInstall(run->sender, run->start))
     return End(run, RefuseChunk("the receiving broker has no such active replica"));
-  group->AdoptInstall(run->start, std::move(*manifest),
-                      lifetime_.Guard([this, run](const Status& adopted) { End(run, adopted); }));
+  group->applied().AdoptInstall(
+      run->start, std::move(*manifest),
+      lifetime_.Guard([this, run](const Status& adopted) { End(run, adopted); }));
 }
 
 void InstallReceiver::End(const RunPtr& run, const Status& outcome) {

@@ -164,7 +164,7 @@ void InstallSender::Start(Peer& peer, Key key) {
     run->source = std::move(*source);
     ReadNext(run);
   });
-  group->state_machine().OpenInstallSource(group->applied_start(), std::move(opened));
+  group->applied().machine().OpenInstallSource(group->applied().start(), std::move(opened));
 }
 
 void InstallSender::ReadNext(const RunPtr& run) {

@@ -104,7 +104,7 @@ ShardMetrics ReadShardMetrics(Shard& shard) {
   out.catch_ups = groups.snapshots().CatchUps();
   out.installs = groups.snapshots().installs();
   out.moved_bytes = groups.snapshots().moved_bytes();
-  out.leaderships_gained = groups.leaderships_gained();
+  out.leaderships_gained = groups.turns().leaderships_gained();
   out.transfers = shard.leaders().transfers.counters();
   out.fenced_replicas = replicas.fenced().size();
   out.duplicates = replicas.counters().duplicates;

@@ -13,7 +13,7 @@ constexpr std::string_view kTurnName = "transferring leadership before shutdown"
 }  // namespace
 
 void HandOver::Begin(Callback<std::size_t> done) {
-  environment_.groups.StandAside();
+  environment_.groups.holds().StandAside();
   auto step = [this, walk = raft::GroupWalk(), led = std::size_t{0},
                done = std::move(done)]() mutable {
     std::size_t found = 0;

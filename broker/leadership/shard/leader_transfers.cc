@@ -52,7 +52,7 @@ Impairment LeaderTransfers::ImpairmentOf(UnfitReasons reasons, GroupId group) co
 }
 
 SuccessorRules LeaderTransfers::RulesFor(GroupId group, Impairment tolerated) const {
-  return {.level_ticks = environment_.groups.LevelTicks(),
+  return {.level_ticks = environment_.groups.options().LevelTicks(),
           .reachable = [this](BrokerId broker) { return Reachable(broker); },
           .may_lead = [this](BrokerId broker) { return MayLead(broker); },
           .suited =

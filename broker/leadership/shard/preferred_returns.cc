@@ -47,7 +47,7 @@ void PreferredReturns::NoteFitness(BrokerId peer) {
 
 void PreferredReturns::FindStrays() {
   auto image = environment_.image();
-  const auto& gained = environment_.groups.leaderships_gained();
+  const auto& gained = environment_.groups.turns().leaderships_gained();
   const std::uint64_t leaderships = gained.by_election + gained.by_transfer;
   if (search_ || (image == found_in_ && leaderships == found_after_)) return;
   found_in_ = std::move(image);

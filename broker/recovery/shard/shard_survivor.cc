@@ -41,7 +41,7 @@ void DescribeRecords(SurveyedReplica& out, const Replica& replica,
 }  // namespace
 
 SurveyedReplica DescribeLog(raft::Group& group, const std::vector<raft::Entry>& unapplied) {
-  const raft::LogStart applied = group.applied_start();
+  const raft::LogStart applied = group.applied().start();
   SurveyedReplica out{.group = group.id(),
                       .incarnation = group.self().incarnation,
                       .applied = {applied.term, applied.index},
@@ -69,12 +69,12 @@ ShardSurvivor::ShardSurvivor(Environment environment) : environment_(std::move(e
 void ShardSurvivor::Freeze() {
   frozen_ = true;
   ++freezes_;
-  environment_.groups.Freeze();
+  environment_.groups.holds().Freeze();
 }
 
 void ShardSurvivor::Thaw() {
   frozen_ = false;
-  environment_.groups.Thaw();
+  environment_.groups.holds().Thaw();
 }
 
 void ShardSurvivor::Describe(Callback<ShardSurvey> done) {
@@ -98,7 +98,7 @@ void ShardSurvivor::AddToSurvey(raft::Group& group, ShardSurvey& survey) const {
   survey.term_max = std::max(survey.term_max, group.status().term);
   const Replica* replica = environment_.replicas.FindGroup(group.id());
   if (replica == nullptr || environment_.replicas.fenced().contains(group.id())) return;
-  const auto unapplied = group.DurableUnapplied();
+  const auto unapplied = group.applied().DurableUnapplied();
   DescribeRecords(survey.replicas.emplace_back(DescribeLog(group, unapplied)), *replica, unapplied);
 }
 

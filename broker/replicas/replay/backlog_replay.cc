@@ -158,7 +158,7 @@ void BacklogReplay::StartGroups() {
     raft::Group& group = *log.group();
     group.Start();
     // As it would have done when the broker released its partitions.
-    if (environment_.groups.IsFirstLive(group)) group.Campaign();
+    if (environment_.groups.turns().IsFirstLive(group)) group.Campaign();
   }
 }
 

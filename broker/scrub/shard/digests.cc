@@ -36,7 +36,7 @@ bool CanBeCompared(const DigestQuestion& question, const DigestAnswer& log) {
 // What a held broker has acknowledged and does not know as committed lies in its journal alone.
 Slices BatchesBehindTheLog(const raft::Group& group) {
   Slices out;
-  for (const raft::Entry& entry : group.DurableUnapplied()) {
+  for (const raft::Entry& entry : group.applied().DurableUnapplied()) {
     if (entry.type != raft::EntryType::kData) continue;
     const auto header = wal::ParseBatchHeader(entry.payload.bytes());
     if (header && header->total_bytes == entry.payload.size()) out.push_back(entry.payload);

@@ -50,12 +50,13 @@ void DigestOwnState(const ScrubEnvironment& environment, Scope& scope, GroupId g
       digest =
           Fail(ErrorCode::kUnavailable, "the broker's replica is out of sync or low on disk space");
     } else if (log != nullptr) {
-      digest = StateDigest{applied.value_or(log->group()->applied_start().index), CrcOfState(*log)};
+      digest =
+          StateDigest{applied.value_or(log->group()->applied().start().index), CrcOfState(*log)};
     }
     scope.Post([done = std::exchange(*waiting, nullptr), digest]() mutable { done(digest); });
   };
   const ReplicaLog* log = environment.FindOpen(group);
-  if (log == nullptr || log->group()->applied_start().index >= at) return answer(std::nullopt);
+  if (log == nullptr || log->group()->applied().start().index >= at) return answer(std::nullopt);
   environment.replicas.FindGroup(group)->AfterEntry(at, scope.Guard(answer));
   scope.RunAfter(kIndexPatience, [answer] { answer(std::nullopt); });
 }

@@ -103,7 +103,7 @@ void QueueCheck::Watch() {
 void QueueCheck::Compare(SimBroker& broker, const broker::ReplicaLog& replica,
                          const metadata::Topic& topic, std::int32_t partition) {
   ShareHistory& history = histories_[replica.group_id()];
-  const Index applied = replica.group()->applied_start().index;
+  const Index applied = replica.group()->applied().start().index;
   if (std::exchange(history.seen[broker.id()], applied) == applied) return;
   const broker::ShareState& state = replica.shares();
   const auto where = [&] {

@@ -249,8 +249,9 @@ TEST_F(InstallSenderTest, TheSourceOfAnEndedInstallDoesNotEndItsSuccessor) {
 TEST_F(GroupTest, ALogThatReachesBeyondAnInstallAppliesItsOwnEntries) {
   Append(6, 0);
   bool answered = false;
-  group_->AdoptInstall({Index{3}, Term{1}, {.voters = {kLeader, kSelf, kOther}}}, "manifest",
-                       [&](const Status& status) { answered = status.has_value(); });
+  group_->applied().AdoptInstall({Index{3}, Term{1}, {.voters = {kLeader, kSelf, kOther}}},
+                                 "manifest",
+                                 [&](const Status& status) { answered = status.has_value(); });
   Run();
   EXPECT_TRUE(answered);
   Beat(6);
@@ -259,8 +260,8 @@ TEST_F(GroupTest, ALogThatReachesBeyondAnInstallAppliesItsOwnEntries) {
 
 TEST_F(GroupTest, NothingIsAppliedWhileAnInstallIsAdopted) {
   Append(3, 0);
-  group_->AdoptInstall({Index{5}, Term{1}, {.voters = {kLeader, kSelf, kOther}}}, "manifest",
-                       [](const Status&) {});
+  group_->applied().AdoptInstall({Index{5}, Term{1}, {.voters = {kLeader, kSelf, kOther}}},
+                                 "manifest", [](const Status&) {});
   Run();
   ASSERT_TRUE(machine_->adopting);
   Beat(3);
@@ -319,7 +320,7 @@ TEST_F(GroupTest, WhatWasTakenBeforeAnInstallIsWrittenBeforeIt) {
                  .log_term = Term{1},
                  .entries = {{Index{11}, Term{1}}, {Index{12}, Term{1}}}};
   group_->Step(append);
-  group_->AdoptInstall({Index{20}, Term{1}, members}, "manifest", [](Status) {});
+  group_->applied().AdoptInstall({Index{20}, Term{1}, members}, "manifest", [](Status) {});
   Run();
   machine_->adopting({});
   Run();
@@ -338,19 +339,19 @@ TEST_F(GroupTest, WhatWasTakenBeforeAnInstallIsWrittenBeforeIt) {
 TEST_F(GroupTest, CheckpointsGoOnUntilTheRecordOfAnInstallIsDurable) {
   Append(3, 3);
   store_.SetSyncDelay(std::chrono::seconds(1));
-  group_->AdoptInstall({Index{20}, Term{1}, {.voters = {kLeader, kSelf, kOther}}}, "manifest",
-                       [](Status) {});
-  std::optional<Result<Group::Checkpointed>> taken;
+  group_->applied().AdoptInstall({Index{20}, Term{1}, {.voters = {kLeader, kSelf, kOther}}},
+                                 "manifest", [](Status) {});
+  std::optional<Result<Checkpointed>> taken;
   const auto take = [&] {
     taken.reset();
-    group_->Checkpoint([&](auto result) { taken = std::move(result); });
+    group_->applied().Checkpoint([&](auto result) { taken = std::move(result); });
     Run();
   };
   take();
   ASSERT_TRUE(machine_->capturing);
   scheduler_.RunFor(std::chrono::seconds(3));
   EXPECT_FALSE(machine_->adopting) << "the store does not have what was captured";
-  EXPECT_TRUE(group_->wrote_since_checkpoint());
+  EXPECT_TRUE(group_->applied().wrote_since_checkpoint());
   machine_->capturing(KvBatch{});
   ASSERT_TRUE(taken && *taken);
   EXPECT_EQ((*taken)->applied, Index{3});
@@ -359,7 +360,7 @@ TEST_F(GroupTest, CheckpointsGoOnUntilTheRecordOfAnInstallIsDurable) {
   ASSERT_TRUE(taken && !*taken);
   machine_->adopting({});
   Run();
-  EXPECT_TRUE(group_->wrote_since_checkpoint());
+  EXPECT_TRUE(group_->applied().wrote_since_checkpoint());
   take();
   machine_->capturing(KvBatch{});
   ASSERT_TRUE(taken && *taken);
@@ -370,12 +371,12 @@ TEST_F(GroupTest, NoInstallReplacesThePayloadsOfEntriesThatStay) {
   Append(3, 1);
   const Membership voters{.voters = {kLeader, kSelf, kOther}};
   bool answered = false;
-  group_->AdoptInstall({Index{2}, Term{1}, voters}, "manifest",
-                       [&](const Status& status) { answered = status.has_value(); });
+  group_->applied().AdoptInstall({Index{2}, Term{1}, voters}, "manifest",
+                                 [&](const Status& status) { answered = status.has_value(); });
   Run();
   ASSERT_FALSE(machine_->adopting);
   EXPECT_TRUE(answered);
-  group_->AdoptInstall({Index{2}, Term{2}, voters}, "manifest", [](const Status&) {});
+  group_->applied().AdoptInstall({Index{2}, Term{2}, voters}, "manifest", [](const Status&) {});
   Run();
   EXPECT_TRUE(machine_->adopting) << "no entry stays behind this one";
 }
@@ -383,20 +384,20 @@ TEST_F(GroupTest, NoInstallReplacesThePayloadsOfEntriesThatStay) {
 // A follower may learn of a commit when nothing more is written: the next checkpoint takes it.
 TEST_F(GroupTest, WhatIsAppliedAfterACheckpointIsOfTheNext) {
   Append(3, 1);
-  group_->Checkpoint([](auto) {});
+  group_->applied().Checkpoint([](auto) {});
   Run();
   machine_->capturing(KvBatch{});
-  EXPECT_FALSE(group_->wrote_since_checkpoint());
+  EXPECT_FALSE(group_->applied().wrote_since_checkpoint());
   Beat(3);
   EXPECT_EQ(machine_->applied.size(), 3u);
-  EXPECT_TRUE(group_->wrote_since_checkpoint());
+  EXPECT_TRUE(group_->applied().wrote_since_checkpoint());
 }
 
 // The process has to end: the journal says that the state is installed, and it is not.
 TEST_F(GroupTest, AnInstallThatIsRecordedAndCannotBeAdoptedIsAFailureOfTheStore) {
   may_fail_ = true;
-  group_->AdoptInstall({Index{20}, Term{1}, {.voters = {kLeader, kSelf, kOther}}}, "manifest",
-                       [](Status) {});
+  group_->applied().AdoptInstall({Index{20}, Term{1}, {.voters = {kLeader, kSelf, kOther}}},
+                                 "manifest", [](Status) {});
   Run();
   machine_->adopting(Fail(ErrorCode::kIo, "the folder cannot be renamed"));
   Run();
@@ -422,9 +423,9 @@ TEST_F(GroupTest, AnEntryThatTheJournalCanNeverTakeIsRefused) {
 
 TEST_F(GroupTest, AnInstallWhoseManifestTheJournalCanNeverTakeIsRefused) {
   std::optional<Status> adopted;
-  group_->AdoptInstall({Index{20}, Term{1}, {.voters = {kLeader, kSelf, kOther}}},
-                       std::string(kEntryBytesMax, 'm'),
-                       [&](Status status) { adopted = std::move(status); });
+  group_->applied().AdoptInstall({Index{20}, Term{1}, {.voters = {kLeader, kSelf, kOther}}},
+                                 std::string(kEntryBytesMax, 'm'),
+                                 [&](Status status) { adopted = std::move(status); });
   Run();
   ASSERT_TRUE(adopted && !*adopted);
   EXPECT_FALSE(machine_->adopting);

@@ -41,15 +41,15 @@ TEST_F(ManagerTest, AHangingDiskLosesLeadership) {
 TEST_F(ManagerTest, AFrozenBrokerLeadsNothingAndTakesNothingUntilItThaws) {
   ASSERT_TRUE(RunUntil([&] { return Leader() != nullptr; }, seconds(10)));
   Broker& frozen = *Leader();
-  frozen.manager.Freeze();
+  frozen.manager.holds().Freeze();
   ASSERT_TRUE(RunUntil([&] { return Leader() != nullptr && Leader() != &frozen; }, seconds(10)));
   const Index last = frozen.group().status().last;
   ASSERT_TRUE(Leader()->group().Propose(EntryType::kData, Slice::CopyOf("one")));
-  frozen.manager.ReleasePartitions();
+  frozen.manager.holds().ReleasePartitions();
   scheduler_.RunFor(seconds(5));
   EXPECT_EQ(frozen.group().status().last, last);
   EXPECT_TRUE(frozen.group().Settled());
-  frozen.manager.Thaw();
+  frozen.manager.holds().Thaw();
   EXPECT_TRUE(RunUntil([&] { return frozen.applied == Leader()->applied; }, seconds(10)));
 }
 
@@ -99,15 +99,15 @@ TEST_F(ManagerTest, VotersThatAreReleasedLaterThanTheFirstAreAskedAgain) {
   scheduler_.RunFor(seconds(1));
   constexpr GroupId kRecovered{8};
   for (const auto& broker : brokers_) {
-    broker->manager.HoldAll();
+    broker->manager.holds().HoldAll();
     GroupSpec spec{.id = kRecovered, .self = broker->group().self()};
     spec.recovered.start.membership = broker->group().status().membership;
     broker->manager.AddGroup(std::move(spec),
                              std::make_unique<KeepingMachine>(broker->applied, broker->chunks));
   }
-  brokers_[0]->manager.ReleasePartitions();
+  brokers_[0]->manager.holds().ReleasePartitions();
   scheduler_.RunFor(milliseconds(60));
-  for (const auto& broker : brokers_) broker->manager.ReleasePartitions();
+  for (const auto& broker : brokers_) broker->manager.holds().ReleasePartitions();
   const Group& first = *brokers_[0]->manager.Find(kRecovered);
   EXPECT_TRUE(RunUntil([&] { return first.status().role == Role::kLeader; }, milliseconds(250)));
 }
@@ -127,7 +127,7 @@ TEST_F(ManagerTest, ManyIdleGroupsKeepTheirLeaders) {
   };
   const auto elections = [&] {
     std::uint64_t out = 0;
-    for (auto& broker : brokers_) out += broker->manager.leaderships_gained().by_election;
+    for (auto& broker : brokers_) out += broker->manager.turns().leaderships_gained().by_election;
     return out;
   };
   ASSERT_TRUE(RunUntil([&] { return led() == kGroups; }, seconds(10)));
@@ -409,7 +409,7 @@ TEST_F(ManagerTest, WhoIsHeldNeitherVotesNorAcknowledges) {
   const auto led = [&] { return held.leads() || brokers_[2]->group().status().serving; };
   EXPECT_FALSE(RunUntil([&] { return held.group().status().leader.valid(); }, seconds(5)));
   EXPECT_EQ(held.group().status().commit, Index{});
-  held.manager.ReleasePartitions();
+  held.manager.holds().ReleasePartitions();
   EXPECT_TRUE(RunUntil(led, seconds(10)));
 }
 

@@ -112,7 +112,7 @@ class ManagerTest : public testing::Test {
     brokers_[0]->loop.Kill();
     brokers_[0].reset();
     brokers_[0] = std::make_unique<Broker>(scheduler_, network_, rng_, BrokerId{1});
-    if (held) brokers_[0]->manager.HoldAll();
+    if (held) brokers_[0]->manager.holds().HoldAll();
     for (std::int32_t peer = 1; peer <= 3; ++peer) brokers_[0]->manager.AddPeer(BrokerId{peer});
     brokers_[0]->manager.Start([](const Error& error) { ADD_FAILURE() << error.Describe(); });
     return *brokers_[0];

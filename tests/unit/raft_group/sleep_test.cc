@@ -27,7 +27,8 @@ class SleepTest : public ManagerTest {
   }
   std::uint64_t Elections() const {
     std::uint64_t out = 0;
-    for (const auto& broker : brokers_) out += broker->manager.leaderships_gained().by_election;
+    for (const auto& broker : brokers_)
+      out += broker->manager.turns().leaderships_gained().by_election;
     return out;
   }
   // Of the group's replicas on the other brokers, the one that leads.

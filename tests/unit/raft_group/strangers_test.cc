@@ -85,7 +85,7 @@ TEST_F(OlderPeers, AnUnformattedBrokerIsNone) {
   EXPECT_EQ(signs_, Signs{});
 }
 
-// A client that was given the port for brokers: whoever looks into the log finds it.
+// A client that was given the port for brokers: the log names it.
 TEST(Strangers, AreNamedInTheLog) {
   End one(1);
   ASSERT_TRUE(one.Start());

@@ -12,14 +12,14 @@ namespace {
 TEST_F(LeaderMoves, AnElectionMovesEachPartitionToItsPreferredReplica) {
   Move(0, 2);
   Move(1, 3);
-  const auto gained = At(1).groups.leaderships_gained();
+  const auto gained = At(1).groups.turns().leaderships_gained();
   EXPECT_EQ(
       Elect(3, {0, 1, 2, 9}, seconds(5)),
       (std::vector<KafkaError>{KafkaError::kNone, KafkaError::kNone, KafkaError::kElectionNotNeeded,
                                KafkaError::kUnknownTopicOrPartition}));
   EXPECT_EQ(Leaders(), Preferred()) << "the answer leaves when they lead";
-  EXPECT_EQ(At(1).groups.leaderships_gained().by_transfer, gained.by_transfer + 1);
-  EXPECT_EQ(At(1).groups.leaderships_gained().by_election, gained.by_election);
+  EXPECT_EQ(At(1).groups.turns().leaderships_gained().by_transfer, gained.by_transfer + 1);
+  EXPECT_EQ(At(1).groups.turns().leaderships_gained().by_election, gained.by_election);
 }
 
 TEST_F(LeaderMoves, APreferredReplicaThatIsDownOrBehindIsNotAvailable) {

@@ -416,7 +416,7 @@ TEST_P(DamagedEntryTest, FencesTheReplica) {
   ASSERT_TRUE(after->has_value());
   EXPECT_EQ((*after)->error, KafkaError::kNotLeaderOrFollower);
   bool refused = false;
-  group_->Checkpoint([&](const Result<raft::Group::Checkpointed>& done) { refused = !done; });
+  group_->applied().Checkpoint([&](const Result<raft::Checkpointed>& done) { refused = !done; });
   Run();
   EXPECT_TRUE(refused) << "its state is not made durable as if all were applied";
   EXPECT_EQ(fences_.size(), 1U);

@@ -97,7 +97,7 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   }
   wal::Manifest Checkpoint() {
     wal::Manifest out;
-    group_->Checkpoint([&](Result<raft::Group::Checkpointed> made) {
+    group_->applied().Checkpoint([&](Result<raft::Checkpointed> made) {
       out = wal::DecodeManifest(AsBytes(*made.value().batch.ops.at(0).value)).value();
     });
     scheduler_.RunFor(std::chrono::seconds(1));

@@ -98,13 +98,13 @@ class World {
 
   // Stages all of the stream; what the journal is to record. `then` runs when that is known.
   void Stage(const Stream& stream, std::function<void(std::string)> then) {
-    sinks_.push_back(group().state_machine().OpenInstallSink(stream.start));
+    sinks_.push_back(group().applied().machine().OpenInstallSink(stream.start));
     WriteFrom(*sinks_.back(), stream, 0, std::move(then));
   }
   void Install(const Stream& stream) {
     Stage(stream, [this, start = stream.start](std::string record) {
       EXPECT_LT(record.size(), 100U);
-      group().AdoptInstall(start, std::move(record), [this](Status adopted) {
+      group().applied().AdoptInstall(start, std::move(record), [this](Status adopted) {
         adopted_ = adopted.has_value();
         if (adopted_) Checkpoint([] {});
       });
@@ -132,7 +132,7 @@ class World {
   }
 
   void Checkpoint(std::function<void()> then) {
-    group().Checkpoint([this, then](Result<raft::Group::Checkpointed> captured) {
+    group().applied().Checkpoint([this, then](Result<raft::Checkpointed> captured) {
       if (!captured) return;
       life_->kv.Apply(std::move(captured->batch), Durability::kSynced, [then](Status) { then(); });
     });
@@ -396,7 +396,8 @@ TEST(StagedInstalls, ALaterOneThatIsNotRecordedTakesNoPlace) {
   world.RunFor(milliseconds(500));
   ASSERT_FALSE(record.empty());
   bool adopted = false;
-  world.group().AdoptInstall(stream.start, record, [&](Status status) { adopted = !!status; });
+  world.group().applied().AdoptInstall(stream.start, record,
+                                       [&](Status status) { adopted = !!status; });
   world.RunFor(milliseconds(500));
   ASSERT_TRUE(adopted);
   bool staged = false;

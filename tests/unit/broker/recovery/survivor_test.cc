@@ -174,7 +174,7 @@ TEST_F(SurvivorOfShards, AShardThatMeetsAnotherHistoryFreezesInThatTurnAndTheOth
   ShardGate gate(shard.loop, {*shard.ends.second, nullptr}, lease,
                  [&shard] { return shard.survivor->frozen(); });
   ASSERT_TRUE(gate.Check());
-  shard.groups.Diverged({.group = GroupId{1}, .peer = BrokerId{2}, .peer_leads = true});
+  shard.groups.turns().Diverged({.group = GroupId{1}, .peer = BrokerId{2}, .peer_leads = true});
   EXPECT_TRUE(shard.groups.Find(GroupId{1})->silent());
   EXPECT_FALSE(gate.Check());
   EXPECT_FALSE(survivor_->held());

@@ -106,21 +106,21 @@ TEST_F(CheckpointerTest, APassThatIsGivenUpTakesItsGroupsAgain) {
   raft::Group& sound = Found(GroupId{1}, never);
   raft::Group& closed = Found(GroupId{2}, fails);
   EXPECT_FALSE(Run());
-  EXPECT_TRUE(sound.wrote_since_checkpoint());
-  EXPECT_TRUE(closed.wrote_since_checkpoint());
+  EXPECT_TRUE(sound.applied().wrote_since_checkpoint());
+  EXPECT_TRUE(closed.applied().wrote_since_checkpoint());
   fails = false;
   const Status again = Run();
   EXPECT_TRUE(again) << again.error().Describe();
-  EXPECT_FALSE(sound.wrote_since_checkpoint());
-  EXPECT_FALSE(closed.wrote_since_checkpoint());
+  EXPECT_FALSE(sound.applied().wrote_since_checkpoint());
+  EXPECT_FALSE(closed.applied().wrote_since_checkpoint());
 }
 
 TEST_F(CheckpointerTest, AGroupThatIsBusyForAMomentIsWaitedFor) {
   const bool never = false;
   Done<KvBatch> held;
   raft::Group& busy = Found(GroupId{1}, never);
-  dynamic_cast<SomeState&>(busy.state_machine()).HoldIn(held);
-  busy.CheckpointBetween([](const Result<raft::Group::Checkpointed>&) {});
+  dynamic_cast<SomeState&>(busy.applied().machine()).HoldIn(held);
+  busy.applied().CheckpointBetween([](const Result<raft::Checkpointed>&) {});
   std::optional<Status> ended;
   checkpointer_->Run(Checkpointer::Purpose::kClosing,
                      [&](Status status) { ended = std::move(status); });
@@ -145,7 +145,7 @@ TEST_F(CheckpointerTest, ALogIsToldOnlyOfAManifestThatIsDurable) {
 TEST_F(CheckpointerTest, SegmentsThatTakeAMinuteHangUntilTheyAreWritten) {
   const bool never = false;
   Done<KvBatch> held;
-  dynamic_cast<SomeState&>(Found(GroupId{1}, never).state_machine()).HoldIn(held);
+  dynamic_cast<SomeState&>(Found(GroupId{1}, never).applied().machine()).HoldIn(held);
   checkpointer_->Run(Checkpointer::Purpose::kClosing, [](const Status&) {});
   world_.scheduler().RunFor(std::chrono::seconds(59));
   EXPECT_GT(checkpointer_->Stalled(), std::chrono::seconds(58));
@@ -171,7 +171,7 @@ TEST_F(CheckpointerTest, APassThatMeetsAStopMarksNothing) {
   for (std::uint32_t id = 1; id <= kGroups; ++id) Found(GroupId{id}, never);
   checkpointer_->Run(Checkpointer::Purpose::kRoom, [](const Status&) {});
   ASSERT_TRUE(world_.RunUntil([&] { return kept_.unsynced_batches() == kAtOnce; }));
-  ASSERT_TRUE(groups_->Find(GroupId{kGroups})->wrote_since_checkpoint());
+  ASSERT_TRUE(groups_->Find(GroupId{kGroups})->applied().wrote_since_checkpoint());
   checkpointer_->Stop();
   for (std::uint32_t id = 1; id <= kGroups; ++id) groups_->CloseGroup(GroupId{id});
   world_.scheduler().RunFor(std::chrono::seconds(5));
@@ -195,7 +195,7 @@ TEST_F(CheckpointerTest, APassReleasesNothingOfASuccessor) {
   const bool never = false;
   Done<KvBatch> held;
   Found(GroupId{1}, never);
-  dynamic_cast<SomeState&>(Found(GroupId{2}, never).state_machine()).HoldIn(held);
+  dynamic_cast<SomeState&>(Found(GroupId{2}, never).applied().machine()).HoldIn(held);
   bool ended = false;
   checkpointer_->Run(Checkpointer::Purpose::kClosing, [&](const Status&) { ended = true; });
   ASSERT_TRUE(world_.RunUntil([&] { return held && checkpointer_->counters().groups == 1; }));
@@ -213,7 +213,7 @@ TEST_F(CheckpointerTest, TheMetadataIsCapturedInTheTurnThatFindsNoCreationPendin
   const raft::Group& metadata = Found(kMetadataGroup, never);
   Found(GroupId{1}, never);
   checkpointer_->Run(Checkpointer::Purpose::kClosing, [](const Status&) {});
-  EXPECT_FALSE(metadata.wrote_since_checkpoint());
+  EXPECT_FALSE(metadata.applied().wrote_since_checkpoint());
   ASSERT_TRUE(world_.RunUntil([&] { return checkpointer_->counters().completed == 1; }));
   EXPECT_EQ(checkpointer_->counters().groups, 2U);
 }
@@ -223,7 +223,8 @@ TEST_F(CheckpointerTest, ATurnCapturesOneGroup) {
   for (std::uint32_t id = 1; id <= 20; ++id) Found(GroupId{id}, never);
   const auto uncaptured = [this] {
     int out = 0;
-    groups_->ForEach([&](raft::Group& group) { out += group.wrote_since_checkpoint() ? 1 : 0; });
+    groups_->ForEach(
+        [&](raft::Group& group) { out += group.applied().wrote_since_checkpoint() ? 1 : 0; });
     return out;
   };
   checkpointer_->Run(Checkpointer::Purpose::kClosing, [](const Status&) {});
@@ -276,7 +277,7 @@ TEST_F(SpreadCheckpoint, HurriesOnceTheJournalRefusesAnEntry) {
 
 TEST_F(SpreadCheckpoint, DoesNotHoldUpAShutdownWhileItHangs) {
   Done<KvBatch> held;
-  dynamic_cast<SomeState&>(groups_->Find(GroupId{kGroups})->state_machine()).HoldIn(held);
+  dynamic_cast<SomeState&>(groups_->Find(GroupId{kGroups})->applied().machine()).HoldIn(held);
   const Status closing = Run();
   ASSERT_FALSE(closing);
   EXPECT_EQ(closing.error().code, ErrorCode::kBusy);
@@ -300,12 +301,12 @@ TEST_F(CheckpointerTest, AGroupThatIsAddedAheadOfAPassIsLeftToTheNext) {
   const bool never = false;
   std::vector<Done<KvBatch>> held(kAtOnce);
   for (std::uint32_t id = 0; id < held.size(); ++id)
-    dynamic_cast<SomeState&>(Found(GroupId{id + 1}, never).state_machine()).HoldIn(held[id]);
+    dynamic_cast<SomeState&>(Found(GroupId{id + 1}, never).applied().machine()).HoldIn(held[id]);
   checkpointer_->Run(Checkpointer::Purpose::kClosing, [](const Status&) {});
   const raft::Group& added = Found(GroupId{100}, never);
   for (auto& answer : held) answer(KvBatch{});
   ASSERT_TRUE(world_.RunUntil([&] { return checkpointer_->counters().completed == 1; }));
-  EXPECT_TRUE(added.wrote_since_checkpoint());
+  EXPECT_TRUE(added.applied().wrote_since_checkpoint());
 }
 
 // A topic of a few records a minute would have had no segment to roll, to compact or to dump for
@@ -318,7 +319,7 @@ TEST_F(CheckpointerTest, ALittleThatWasWrittenIsCheckpointedInTime) {
   EXPECT_EQ(checkpointer_->counters().completed, 0U);
   world_.scheduler().RunFor(std::chrono::seconds(2));
   EXPECT_EQ(checkpointer_->counters().completed, 1U);
-  EXPECT_FALSE(group.wrote_since_checkpoint());
+  EXPECT_FALSE(group.applied().wrote_since_checkpoint());
   world_.scheduler().RunFor(Checkpointer::kPeriodMax * 2);
   EXPECT_EQ(checkpointer_->counters().completed, 1U) << "nothing was written since";
 }

@@ -245,7 +245,7 @@ TEST_F(ReplicasTest, ATopicThatIsDeletedWhileItsFilesAreMadeLeavesNoFolder) {
     return *there;
   };
   ASSERT_FALSE(folder_is_there());
-  manager_->Find(kGroup)->Checkpoint([](const auto&) {});
+  manager_->Find(kGroup)->applied().Checkpoint([](const auto&) {});
   while (!folder_is_there()) continue;
   Apply(7, metadata::TopicDeleted{.topic = Directory(100)});
   scheduler_.RunFor(std::chrono::seconds(10));
@@ -262,7 +262,7 @@ class SlowStartTest : public ReplicasTest {
     ApplyTopicCreated();
     Recover(1, 1, WithBatchInJournal());
     bool checkpointed = false;
-    manager_->Find(kGroup)->Checkpoint([&](const auto&) { checkpointed = true; });
+    manager_->Find(kGroup)->applied().Checkpoint([&](const auto&) { checkpointed = true; });
     ASSERT_TRUE(scheduler_.RunUntilTrue([&] { return checkpointed; }, std::chrono::seconds(1)));
     ASSERT_TRUE(disk_.ReadAll("t-0/00000000000000000000.log"));
     ASSERT_TRUE(disk_.ReadAll(wal::DeletedDirectory("old-0", GroupId{199}) + "/file"));

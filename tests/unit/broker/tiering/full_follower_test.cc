@@ -36,7 +36,7 @@ class FullFollower : public TieredReplica {
   // All but the end of a partial install from the leader.
   std::unique_ptr<raft::InstallSink> StageInstall() {
     std::unique_ptr<raft::InstallSource> source;
-    partition_->OpenInstallSource(group_->applied_start(),
+    partition_->OpenInstallSource(group_->applied().start(),
                                   [&](auto opened) { source = std::move(opened).value(); });
     scheduler_.RunFor(1s);
     auto sink = follower_->OpenInstallSink(source->start());

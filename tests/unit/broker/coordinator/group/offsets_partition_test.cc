@@ -202,7 +202,8 @@ class LargeCheckpoint : public OffsetsPartitionTest {
   }
   void Capture() {
     made_.reset();
-    group_->Checkpoint([this](Result<raft::Group::Checkpointed> made) { made_ = std::move(made); });
+    group_->applied().Checkpoint(
+        [this](Result<raft::Checkpointed> made) { made_ = std::move(made); });
   }
   // The changes of the captured batch that have this offset.
   std::int64_t Captured(std::int64_t offset) {
@@ -211,7 +212,7 @@ class LargeCheckpoint : public OffsetsPartitionTest {
                               EncodeValue(StoredOffset{.offset = offset}), &KvBatch::Op::value);
   }
 
-  std::optional<Result<raft::Group::Checkpointed>> made_;
+  std::optional<Result<raft::Checkpointed>> made_;
 };
 
 TEST_F(LargeCheckpoint, HasTheStateOfItsCaptureWhateverIsAppliedMeanwhile) {
@@ -222,7 +223,7 @@ TEST_F(LargeCheckpoint, HasTheStateOfItsCaptureWhateverIsAppliedMeanwhile) {
   EXPECT_EQ(Captured(1), kOffsets);
   Capture();
   EXPECT_EQ(Captured(2), kOffsets);
-  group_->CheckpointFailed();
+  group_->applied().CheckpointFailed();
   Capture();
   EXPECT_EQ(Captured(2), kOffsets) << "what did not reach the store comes again";
   Capture();
