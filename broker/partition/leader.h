@@ -133,6 +133,10 @@ class Leader final : private AppendQueue::Host {
 inline bool LostQuorum(const raft::Group* group) {
   return group != nullptr && group->status().lost_quorum;
 }
+// A new replica's group is not active at first either, but it begins before the first entry.
+inline bool HasBacklog(const raft::Group* group) {
+  return group != nullptr && !group->active() && group->status().applied > Index{};
+}
 // The answer to a batch on a replica that does not lead.
 AppendResult NotLeading(const raft::Group* group, Acks acks);
 

@@ -123,7 +123,7 @@ void LogReader::ReadSegments(const ReadRequest& request, const wal::ReadLimits& 
     if (!read) {
       log_.RepairOrFence(read.error());
       const bool deleted = read.error().code == ErrorCode::kInvalidArgument;
-      if (deleted && log_.reads_bucket()) return Read(request, std::move(done));
+      if (deleted && log_.catalog().serves_reads()) return Read(request, std::move(done));
       return done(
           EmptyRead(deleted ? KafkaError::kOffsetOutOfRange : KafkaError::kKafkaStorageError));
     }
@@ -170,7 +170,7 @@ void LogReader::ReadBucket(const ReadRequest& request, const wal::ReadLimits& li
     }
     waiters_.NotifyAppended(kWakesEveryFetch);
   };
-  tiering->Open(log_.catalog()).Read(request.offset, limits, std::move(on_read));
+  tiering->Open(log_.catalog().get()).Read(request.offset, limits, std::move(on_read));
   if (waits || !*unanswered) return;
   downloading_.push_back(request.offset);
   std::exchange(*unanswered, nullptr)(EmptyRead(KafkaError::kNone));
@@ -181,7 +181,7 @@ void LogReader::OnBucketRead(ReadRequest request, Result<wal::RemoteRange> read,
   ReadResult out = EmptyRead(read ? KafkaError::kNone : KafkaError::kKafkaStorageError);
   out.from_bucket = true;
   if (!read) {
-    log_.unreadable_offset() = request.offset;
+    log_.catalog().unreadable_offset() = request.offset;
     return done(std::move(out));
   }
   if (read->range.bytes == 0) {
@@ -189,7 +189,9 @@ void LogReader::OnBucketRead(ReadRequest request, Result<wal::RemoteRange> read,
         std::exchange(request.offset, read->range.next_offset) < read->range.next_offset;
     return passed_gap ? Read(request, std::move(done)) : done(std::move(out));
   }
-  log_.environment().tiering->Open(log_.catalog()).ReadAhead(*read, log_.local_start_offset());
+  log_.environment()
+      .tiering->Open(log_.catalog().get())
+      .ReadAhead(*read, log_.local_start_offset());
   out.records = std::move(read->range.batches);
   out.has_more = read->range.next_offset < ReadableEnd(request.isolation);
   if (request.isolation == Isolation::kReadCommitted) {
@@ -299,16 +301,16 @@ void LogReader::FindTimestamp(std::int64_t at_least, std::int64_t from,
                 done = std::move(done)](Result<FoundRecord> found) mutable {
     if (owner.ended() || log_.local() == nullptr) return done(PartitionClosed());
     if (!found) return in_bucket ? done(BucketFailed()) : done(std::move(found));
-    const bool is_answer = in_bucket
-                               ? found->has_value()
-                               : !log_.reads_bucket() || local_start == log_.local_start_offset();
+    const bool is_answer =
+        in_bucket ? found->has_value()
+                  : !log_.catalog().serves_reads() || local_start == log_.local_start_offset();
     if (is_answer) return done(std::move(found));
     FindTimestamp(at_least, local_start, std::move(done));
   };
   if (!in_bucket) return log_.local()->FindTimestamp(at_least, std::move(go_on));
   Tiering* tiering = log_.environment().tiering;
   if (tiering == nullptr) return go_on(BucketFailed());
-  tiering->Open(log_.catalog(), log_.environment().heavy_reads)
+  tiering->Open(log_.catalog().get(), log_.environment().heavy_reads)
       .FindTimestamp({at_least, from, local_start}, std::move(go_on));
 }
 
@@ -324,7 +326,7 @@ void LogReader::FindLargestTimestamp(Callback<FoundRecord> done) {
                    done = std::move(done)](const Result<FoundRecord>& remote) mutable {
       remote ? done(remote->value_or(local)) : done(BucketFailed());
     };
-    tiering->Open(log_.catalog(), log_.environment().heavy_reads)
+    tiering->Open(log_.catalog().get(), log_.environment().heavy_reads)
         .FindLargestTimestamp(local->timestamp, std::move(choose));
   });
 }

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "base/check.h"
 #include "broker/partition/log_failure.h"
 #include "wal/log/scrub/repair.h"
 
@@ -70,10 +69,10 @@ Status ReplicaLog::Load() {
   producers_ = std::move(*producers);
   KRONIKA_ASSIGN(shares_, ShareState::Decode(AsBytes(manifest_.shares)));
   KRONIKA_ASSIGN(mirror_, MirrorHistory::Decode(AsBytes(manifest_.mirror)));
-  catalog_.reset();
+  catalog_.Clear();
   if (!manifest_.catalog.empty()) {
     KRONIKA_ASSIGN(auto catalog, wal::Catalog::Decode(AsBytes(manifest_.catalog)));
-    ReplaceCatalog(std::move(catalog));
+    catalog_.Replace(std::move(catalog));
   }
   wal::Manifest kept{.group = manifest_.group,
                      .generation = manifest_.generation,
@@ -94,25 +93,14 @@ void EncodeOptionalState(const ReplicaLog& log, wal::CheckpointState& state) {
   state.mirror = log.mirror().Encode();
 }
 
-wal::Catalog ReplicaLog::CopyCatalog() const {
-  return catalog_ ? *catalog_ : wal::Catalog{.start_offset = local_start_offset()};
+wal::Catalog CopyCatalog(const ReplicaLog& log) {
+  return log.catalog() ? *log.catalog().get()
+                       : wal::Catalog{.start_offset = log.local_start_offset()};
 }
 
 void ReplicaLog::SetStart(std::int64_t offset) {
   local_->SetLogStart(offset);
-  if (!catalog_ || offset <= catalog_->start_offset) return;
-  auto trimmed = std::make_shared<wal::Catalog>(*catalog_);
-  trimmed->Trim(offset);
-  catalog_ = std::move(trimmed);
-}
-
-void ReplicaLog::SetCatalog(wal::Catalog catalog) {
-  catalog_ = std::make_shared<wal::Catalog>(std::move(catalog));
-}
-
-void ReplicaLog::ReplaceCatalog(wal::Catalog catalog) {
-  ++catalog_replacements_;
-  SetCatalog(std::move(catalog));
+  catalog_.Trim(offset);
 }
 
 // Retention may have deleted the beginning of an open transaction.
@@ -145,130 +133,6 @@ void ReplicaLog::OnLogFailure(const Error& error) {
   if (failure == LogFailure::kDamaged) RepairOrFence(error);
   if (failure != LogFailure::kFinal || !environment_->segments_failed) return;
   if (!std::exchange(told_failure_, true)) environment_->segments_failed(error);
-}
-
-void ReplicaLog::OnTimer(bool leads) {
-  if (local_ && local_->failure()) OnLogFailure(*local_->failure());
-  if (local_ && local_->pending_bytes() > 0) local_->WriteAged();
-  if (group_ && !leads) FreeWhatIsDeleted();
-  if (local_) NoteReplaced();
-  RemoveOverdueSegments();
-}
-
-// A replica that is behind takes nothing on a nearly full disk, and would never hear of the entry
-// that lets it free some. What its leader says is committed, so it may go before that.
-void ReplicaLog::FreeWhatIsDeleted() {
-  const DiskState* disk = this->disk();
-  if (!disk || !(disk->nearly_full() || disk->IsExhausted()) || !local_) return;
-  const raft::LeaderState* told = environment_->leader_states.Find(group_->id());
-  if (!told || told->leader == group_->self().broker) return;
-  SetStart(std::min(told->log_start, local_->end_offset()));
-}
-
-std::optional<wal::Expiry> ReplicaLog::PlanRetention(const DeletionPermit& permit) const {
-  const wal::RetentionRules rules{permit.AgeLimit(settings_.retention_ms),
-                                  settings_.retention_bytes};
-  if (!settings_.deletes || rules.keep_all()) return std::nullopt;
-  const std::int64_t now_ms = permit.now_ms().value_or(0);
-  wal::Expiry expiry = local_->PlanExpiry(rules, now_ms);
-  // Age takes no record of which a dead letter is due (safety rule Q11).
-  if (expiry.by_age > 0 && shares_.FirstDeadLetter().value_or(INT64_MAX) < expiry.before)
-    expiry = local_->PlanExpiry({-1, settings_.retention_bytes}, now_ms);
-  if (expiry.before <= local_->log_start_offset()) return std::nullopt;
-  return expiry;
-}
-
-std::optional<wal::CleaningPlan> ReplicaLog::PlanCompaction(std::int64_t below) const {
-  if (!settings_.compacts || !open_log() || local_->compacting()) return std::nullopt;
-  // A dropped tombstone would bring back the older records of its key, which the bucket keeps.
-  if (reads_bucket() || compaction_is_held_) return std::nullopt;
-  return local_->PlanCompaction(
-      {settings_.dirty_ratio_min, settings_.compaction_lag_min_ms, settings_.compaction_lag_max_ms,
-       std::min(last_stable_offset(), below)},
-      environment_->loop.WallNowMs());
-}
-
-void ReplicaLog::Compact(const DeletionPermit& permit, const CompactionBudget& budget,
-                         wal::CleaningPlan plan, Done<wal::CompactionOutcome> done) {
-  KRONIKA_CHECK(local_ != nullptr && permit.now_ms(), "planned and permitted in this turn");
-  wal::CompactionTask task;
-  task.plan = plan;
-  task.now_ms = *permit.now_ms();
-  task.delete_retention_ms = settings_.delete_retention_ms;
-  task.last_batches = producers_.LastBatches();
-  task.seed = budget.seed;
-  task.map_bytes_max = budget.map_bytes_max;
-  task.bytes_per_second = budget.bytes_per_second;
-  task.make_durable = [this, owner = lifetime_.watch()](Done<void> next) {
-    if (owner.ended()) return next(PartitionClosed());
-    MakeManifestDurable(std::move(next));
-  };
-  local_->Compact(std::move(task), [this, owner = lifetime_.watch(), done = std::move(done)](
-                                       Result<wal::CompactionOutcome> outcome) mutable {
-    if (!outcome && !owner.ended()) RepairOrFence(outcome.error());
-    done(std::move(outcome));
-  });
-}
-
-// What it does not name any more may be removed. Checkpoints of the journal know nothing of it
-// (SAFETY A5).
-void ReplicaLog::MakeManifestDurable(Callback<void> done, int tries) {
-  // While another checkpoint of this group is under way, or entries are not durable here yet.
-  static constexpr Duration kTryAgain = std::chrono::milliseconds(20);
-  if (!group_ || !local_)
-    return done(Fail(ErrorCode::kUnavailable, "the partition log is being replaced by a snapshot"));
-  group_->applied().CheckpointBetween(
-      [this, owner = lifetime_.watch(), tries, tell_log = local_->OnManifestStored(),
-       done = std::move(done)](Result<raft::Checkpointed> made) mutable {
-        if (owner.ended()) return done(PartitionClosed());
-        const bool soon = !made && (made.error().code == ErrorCode::kBusy ||
-                                    made.error().code == ErrorCode::kUnavailable);
-        if (soon && tries > 0 && local_) {
-          environment_->loop.RunAfter(kTryAgain,
-                                      [this, owner, tries, done = std::move(done)]() mutable {
-                                        if (owner.ended()) return done(PartitionClosed());
-                                        MakeManifestDurable(std::move(done), tries - 1);
-                                      });
-          return;
-        }
-        if (!made) return done(std::unexpected(std::move(made).error()));
-        auto on_stored = [this, owner, tell_log = std::move(tell_log),
-                          done = std::move(done)](Status stored) mutable {
-          // What the batch took of the state is in no other one.
-          if (!stored && !owner.ended()) OnLogFailure(stored.error());
-          if (stored && tell_log) tell_log();
-          done(std::move(stored));
-        };
-        environment_->kv.Apply(std::move(made->batch), Durability::kSynced, std::move(on_stored));
-      });
-}
-
-// What a pass left: files that a reader held, and segments put in place whose manifest it could not
-// make durable.
-void ReplicaLog::NoteReplaced() {
-  local_->SettleCompacted();
-  if (!local_->awaits_durable() || std::exchange(noting_replaced_, true)) return;
-  auto release = [this, let_go = local_->ReplacedSoFar()](const Status& durable) mutable {
-    noting_replaced_ = false;
-    if (durable) let_go();
-  };
-  MakeManifestDurable(lifetime_.Guard(std::move(release)), 0);
-}
-
-// The manifest that would let deleted segments go may itself wait for their room.
-void ReplicaLog::RemoveOverdueSegments() {
-  constexpr Duration kManifestPatience = std::chrono::seconds(2);
-  const DiskState* disk = this->disk();
-  if (!disk || !disk->IsExhausted() || !open_log() || (group_ && group_->silent())) return;
-  const Instant now = environment_->loop.Now();
-  if (now < overdue_at_) return;
-  overdue_at_ = now + kManifestPatience;
-  const std::int64_t below = std::exchange(overdue_below_, local_->log_start_offset());
-  if (const std::uint64_t bytes = local_->RemoveDeletedEarly(below); bytes > 0) {
-    environment_->log.Warn(
-        "{}: the disk is too full to record a deletion; removing {} bytes below offset {} first",
-        directory(), bytes, below);
-  }
 }
 
 }  // namespace kronika::broker

@@ -1,15 +1,12 @@
 // ReplicaLog: the committed records of one replica: its local log, its catalog, the state of
-// producers and share groups, the offsets that follow from them, and the upkeep of its segments.
+// producers, share groups and mirrors, and the offsets that follow from them.
 //
 //   kWaitsForFolder ──────────────────┬────────┬─▶ (kReplaying) ─▶ kOpen ─▶ kDamaged
 //            a stale stored state     ▼        │                     │
 //   kWaitsToSwap ─▶ kSwapping ─▶ kReadingState ┘                     │
 //                       ▲──────────────── a full install ────────────┘
 //
-// On the worker's loop.
-// 1. Damage that cannot be repaired fences this replica, and no other (SAFETY A11).
-// 2. Each replica compacts its own files by itself: which records are left may differ between
-//    replicas, what a reader of them knows in the end does not.
+// On the shard's loop. Damage that cannot be repaired fences this replica, and no other (SAFETY A11).
 #pragma once
 
 #include <cstdint>
@@ -19,15 +16,14 @@
 #include <utility>
 
 #include "base/lifetime.h"
-#include "broker/model/deletion_gate.h"
 #include "broker/partition/mirror/mirror_history.h"
 #include "broker/partition/partition_environment.h"
 #include "broker/partition/state/partition_closed.h"
 #include "broker/partition/state/producer_state.h"
+#include "broker/partition/state/replica_catalog.h"
 #include "broker/share/share_state.h"
 #include "metadata/configs/topic_configs.h"
 #include "raft/group/group.h"
-#include "wal/remote/catalog.h"
 
 namespace kronika::broker {
 
@@ -85,21 +81,15 @@ class ReplicaLog {
   wal::PartitionLog* open_log() const {
     return is_open() && local_ && !local_->failure() ? local() : nullptr;
   }
-  ProducerState& producers() { return producers_; }
-  const ProducerState& producers() const { return producers_; }
-  ShareState& shares() { return shares_; }
-  const ShareState& shares() const { return shares_; }
-  MirrorHistory& mirror() { return mirror_; }
-  const MirrorHistory& mirror() const { return mirror_; }
-  // Null until an extent is committed or adopted.
-  const wal::CatalogPtr& catalog() const { return catalog_; }
-  wal::Catalog CopyCatalog() const;
-  bool reads_bucket() const { return catalog_ && catalog_->serves_reads(); }
+  auto& producers(this auto& self) { return self.producers_; }
+  auto& shares(this auto& self) { return self.shares_; }
+  auto& mirror(this auto& self) { return self.mirror_; }
+  auto& catalog(this auto& self) { return self.catalog_; }
   bool is_tiered() const {
     return settings_.remote.uploads || (catalog_ && !catalog_->spans.empty());
   }
   std::int64_t start_offset() const {
-    return reads_bucket() ? catalog_->start_offset : local_start_offset();
+    return catalog_.serves_reads() ? catalog_->start_offset : local_start_offset();
   }
   std::int64_t local_start_offset() const {
     return local_ ? local_->log_start_offset() : manifest_.log_start_offset;
@@ -116,31 +106,6 @@ class ReplicaLog {
 
   // A committed move of the log's start, in both tiers.
   void SetStart(std::int64_t offset);
-  void SetCatalog(wal::Catalog catalog);
-  // The same for one that may name other objects for the same offsets.
-  void ReplaceCatalog(wal::Catalog catalog);
-  std::uint32_t catalog_replacements() const { return catalog_replacements_; }
-  // The offset of the last read from the bucket that failed, until ReplicaTiers takes it.
-  std::optional<std::int64_t>& unreadable_offset() { return unreadable_offset_; }
-
-  // Ages chunks that wait to be written, and frees files that were deleted or replaced.
-  void OnTimer(bool leads);
-  // What retention lets go now, of an open log; none where the topic keeps all.
-  std::optional<wal::Expiry> PlanRetention(const DeletionPermit& permit) const;
-  // What compaction may and should do now; none where the topic's policy does not have it, or while
-  // a pass is under way.
-  std::optional<wal::CleaningPlan> PlanCompaction(std::int64_t below = INT64_MAX) const;
-  void HoldCompaction(bool held) { compaction_is_held_ = held; }
-  struct CompactionBudget {
-    SipSeed seed;
-    std::size_t map_bytes_max = 0;
-    std::uint64_t bytes_per_second = 0;
-  };
-  // One pass, as planned in this turn. The permit has a time.
-  void Compact(const DeletionPermit& permit, const CompactionBudget& budget, wal::CleaningPlan plan,
-               Done<wal::CompactionOutcome> done);
-  // The manifest of now, durable in the store on its own account.
-  void MakeManifestDurable(Callback<void> done, int tries = kTriesMax);
   // Its data is damaged beyond repair.
   void Fence(const Error& damage);
   // If `error` says that this replica's data is damaged.
@@ -148,33 +113,20 @@ class ReplicaLog {
   void OnLogFailure(const Error& error);
 
  private:
-  static constexpr int kTriesMax = 500;
-
-  void FreeWhatIsDeleted();
-  void NoteReplaced();
-  void RemoveOverdueSegments();
-
   // What every batch needs comes first, to share cache lines.
   PartitionEnvironmentPtr environment_;
   raft::Group* group_ = nullptr;
   ReplicaState state_ = ReplicaState::kWaitsForFolder;
   bool fenced_ = false;
-  bool told_failure_ = false;  // of its segments
-  bool noting_replaced_ = false;
-  bool compaction_is_held_ = false;
+  bool told_failure_ = false;                 // of its segments
   std::unique_ptr<wal::PartitionLog> local_;  // from kReadingState on
-  wal::CatalogPtr catalog_;
+  ReplicaCatalog catalog_;
   MirrorHistory mirror_;
   ProducerState producers_;  // with the overlay of the leader, while there is one
   wal::Manifest manifest_;   // as opened; only its identity and offsets outlast Load()
   metadata::TopicSettings settings_;
   ShareState shares_;
   DataDirId data_dir_ = kFirstDataDir;
-  std::uint32_t catalog_replacements_ = 0;
-  std::optional<std::int64_t> unreadable_offset_;
-  // On an exhausted disk, segments below that offset have waited long enough at that time.
-  std::int64_t overdue_below_ = 0;
-  Instant overdue_at_;
   Lifetime lifetime_;
 };
 
@@ -182,6 +134,9 @@ class ReplicaLog {
 inline bool IsOpenMirror(const ReplicaLog& log) {
   return log.mirror().IsOpen(log.settings().mirror);
 }
+
+// An empty one at the local start, if the log has none.
+wal::Catalog CopyCatalog(const ReplicaLog& log);
 
 // Adds what a checkpoint or a snapshot needs of share groups, the catalog and mirrors.
 void EncodeOptionalState(const ReplicaLog& log, wal::CheckpointState& state);

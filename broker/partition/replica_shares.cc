@@ -82,12 +82,12 @@ void ReplicaShares::Read(std::int64_t offset, std::size_t bytes_max, bool read_c
 std::int64_t ReplicaShares::EndOfUnreadable(std::int64_t offset) const {
   const auto end = std::make_shared<std::int64_t>(log_.local_start_offset());
   Tiering* tiering = log_.environment().tiering;
-  if (tiering == nullptr || !log_.reads_bucket()) return *end;
+  if (tiering == nullptr || !log_.catalog().serves_reads()) return *end;
   const auto narrow = [end](const wal::Span& span) {
     *end = std::min(*end, span.end_offset);
     return true;
   };
-  tiering->Open(log_.catalog()).FindExtent(offset, narrow, [](const auto&) {});
+  tiering->Open(log_.catalog().get()).FindExtent(offset, narrow, [](const auto&) {});
   return *end;
 }
 

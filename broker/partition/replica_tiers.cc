@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/partition/log_upkeep.h"
 #include "broker/partition/state/control_entry.h"
 #include "wal/log/partition_log.h"
 #include "wal/log/scrub/repair.h"
@@ -57,7 +58,7 @@ wal::PartitionLog* ReplicaTiers::LeaderLog() const {
 }
 
 wal::CatalogPtr ReplicaTiers::CurrentCatalog() const {
-  return log_.catalog() ? log_.catalog() : std::make_shared<wal::Catalog>(log_.CopyCatalog());
+  return log_.catalog() ? log_.catalog().get() : std::make_shared<wal::Catalog>(CopyCatalog(log_));
 }
 
 void ReplicaTiers::OnTimer() {
@@ -68,7 +69,7 @@ void ReplicaTiers::OnTimer() {
   if (objects_) FollowLosses();
   if (leading_ && !repair_) leading_->uploader.Advance();
   if (leading_ && repair_) leading_->uploader.TrackLag();
-  log_.HoldCompaction(leading_ && leading_->uploader.HoldsCompaction());
+  log_.catalog().HoldCompaction(leading_ && leading_->uploader.HoldsCompaction());
   if (remover_) remover_->Advance();
   if (!leader_) LookUpCatalog(*local);
   DropUploaded(*local);
@@ -78,9 +79,9 @@ bool ReplicaTiers::RefreshToldExtent() {
   const auto is_full = [this](const raft::ReplicaId& voter) {
     return log_.environment().disk_is_full(voter.broker);
   };
-  const bool tells = LeaderLog() != nullptr && log_.reads_bucket() &&
+  const bool tells = LeaderLog() != nullptr && log_.catalog().serves_reads() &&
                      std::ranges::any_of(log_.group()->status().membership.voters, is_full);
-  wal::CatalogPtr catalog = tells ? log_.catalog() : nullptr;
+  wal::CatalogPtr catalog = tells ? log_.catalog().get() : nullptr;
   if (catalog == told_catalog_) return false;
   told_extent_ = tells ? EncodeLastExtent(*catalog) : "";
   told_catalog_ = std::move(catalog);
@@ -95,7 +96,8 @@ void ReplicaTiers::LookUpCatalog(const wal::PartitionLog& local) {
   const raft::LeaderState* told = environment.leader_states.Find(group_id());
   if (told == nullptr || told->last_extent.empty()) return;
   const CatalogLookup::Loss loss{BlockingLoss(), CurrentCatalog()->end_offset()};
-  if (log_.reads_bucket() && loss.catalog_end >= local.end_offset() && loss.key.empty()) return;
+  if (log_.catalog().serves_reads() && loss.catalog_end >= local.end_offset() && loss.key.empty())
+    return;
   if (!lookup_) {
     lookup_ = std::make_unique<CatalogLookup>(*tiering_,
                                               std::bind_front(&ReplicaTiers::TakeCatalog, this));
@@ -123,7 +125,7 @@ void ReplicaTiers::TakeCatalog(const wal::Catalog& found, const std::string& rep
                            found.end_offset() >= local_start_offset();
   if (!is_longer && !is_repaired) return;
   const std::int64_t start = std::max(found.start_offset, log_.start_offset());
-  log_.ReplaceCatalog(found);
+  log_.catalog().Replace(found);
   log_.SetStart(start);
 }
 
@@ -133,12 +135,12 @@ void ReplicaTiers::OnControlApplied() {
 }
 
 bool ReplicaTiers::MayRepair() const {
-  return log_.reads_bucket() && settings().remote.uploads && !log_.group()->silent() &&
+  return log_.catalog().serves_reads() && settings().remote.uploads && !log_.group()->silent() &&
          tiering_->MayRepairCatalogs();
 }
 
 void ReplicaTiers::FollowLosses() {
-  if (const auto offset = std::exchange(log_.unreadable_offset(), std::nullopt))
+  if (const auto offset = std::exchange(log_.catalog().unreadable_offset(), std::nullopt))
     objects_->Suspect(*offset);
   objects_->Advance();
   const std::vector<LostRange>& lost = objects_->lost();
@@ -157,7 +159,8 @@ void ReplicaTiers::FollowLosses() {
   if (repair_ || !objects_->loss_is_confirmed() || now < next_repair_ ||
       !tiering_->environment().owner.MayUpload())
     return;
-  if (leading_ && !log_.reads_bucket()) leading_->uploader.SetBrokenChain(CurrentCatalog()->chain);
+  if (leading_ && !log_.catalog().serves_reads())
+    leading_->uploader.SetBrokenChain(CurrentCatalog()->chain);
   const auto local = std::ranges::lower_bound(lost, local_start_offset(), {}, &LostRange::first);
   if (local != lost.end() && MayRepair()) BeginRepair(local->first, std::nullopt);
 }
@@ -207,7 +210,7 @@ Status ReplicaTiers::TakeOffer(CatalogOffer offer) {
 
 std::uint64_t ReplicaTiers::ShedUploaded() {
   wal::PartitionLog* local = log_.open_log();
-  if (local == nullptr || !log_.reads_bucket() || !settings().remote.uploads || !objects_)
+  if (local == nullptr || !log_.catalog().serves_reads() || !settings().remote.uploads || !objects_)
     return log_.bytes();
   sheds_until_ = log_.environment().loop.Now() + kShedsFor;
   if (local_start_offset() < log_.catalog()->end_offset()) OnTimer();
@@ -235,7 +238,7 @@ std::int64_t ReplicaTiers::PlanDrop(wal::PartitionLog& local, const DeletionPerm
 
 void ReplicaTiers::DropUploaded(wal::PartitionLog& local) {
   const PartitionEnvironment& environment = log_.environment();
-  if (!log_.reads_bucket() || !settings().remote.uploads || settings().compacts ||
+  if (!log_.catalog().serves_reads() || !settings().remote.uploads || settings().compacts ||
       environment.loop.Now() < next_drop_)
     return;
   if (local.log_start_offset() >= log_.catalog()->end_offset() || tiering_ == nullptr ||
@@ -255,14 +258,15 @@ std::optional<wal::Expiry> ReplicaTiers::PlanRetention(const DeletionPermit& per
   if (LeaderLog() == nullptr) return std::nullopt;
   if (settings().remote.deletes_uploaded && log_.catalog() && !log_.catalog()->disabled)
     ProposeDisable();
-  if (settings().compacts && log_.reads_bucket() && !std::exchange(told_uncompacted_, true)) {
+  if (settings().compacts && log_.catalog().serves_reads() &&
+      !std::exchange(told_uncompacted_, true)) {
     log_.environment().log.Warn(
         "{} is not compacted while the bucket serves its records below offset {}: `kronika topic "
         "trim` deletes them",
         name(), log_.catalog()->end_offset());
   }
-  std::optional<wal::Expiry> local = log_.PlanRetention(permit);
-  if (!log_.reads_bucket() || !settings().deletes) return local;
+  std::optional<wal::Expiry> local = PlanLocalRetention(log_, permit);
+  if (!log_.catalog().serves_reads() || !settings().deletes) return local;
   RemoteRetention& retention = leading_->retention;
   // Age takes no record of which a dead letter is due (safety rule Q11).
   const bool keeps_old =

@@ -69,7 +69,7 @@ class ReplicaTiers final : private TierHost {
   wal::PartitionLog* LeaderLog() const override;
   wal::CatalogPtr CurrentCatalog() const override;
   const metadata::TopicSettings& settings() const override { return log_.settings(); }
-  std::uint32_t catalog_replacements() const override { return log_.catalog_replacements(); }
+  std::uint32_t catalog_replacements() const override { return log_.catalog().replacements(); }
   bool IsOutOfSync() const override;
   std::int64_t local_start_offset() const override { return log_.local_start_offset(); }
   GroupId group_id() const override { return log_.group_id(); }

@@ -6,6 +6,7 @@
 
 #include "base/plural.h"
 #include "base/steps.h"
+#include "broker/partition/log_upkeep.h"
 
 namespace kronika::broker {
 namespace {
@@ -63,7 +64,7 @@ void Compactor::Look() {
 bool Compactor::Step() {
   const Instant now = environment_.loop.Now();
   const auto weigh = [&](GroupId group, Replica& partition) {
-    const auto plan = partition.log().PlanCompaction();
+    const auto plan = PlanCompaction(partition.log());
     if (plan && !plan->due) failures_.erase(group);
     if (!plan || !plan->due || IsOnLowDisk(partition)) return;
     if (auto held = failures_.find(group); held != failures_.end() && now < held->second.retry_at)
@@ -96,18 +97,20 @@ void Compactor::Begin(const DeletionGate::Answer& permit) {
     return LookAfter(std::chrono::milliseconds(environment_.settings.cleaner_backoff_ms));
   // Planned again: the log or its configs may have changed since the search came by.
   Replica* partition = FindWalked(environment_.first_from, *group);
-  const auto plan = partition ? partition->log().PlanCompaction(search.end_offset) : std::nullopt;
+  const auto plan = partition ? PlanCompaction(partition->log(), search.end_offset) : std::nullopt;
   if (!plan || !plan->due || IsOnLowDisk(*partition)) return LookAfter(kBetweenPasses);
-  ReplicaLog::CompactionBudget budget{
+  CompactionBudget budget{
       .map_bytes_max = static_cast<std::size_t>(environment_.settings.cleaner_map_bytes),
       .bytes_per_second =
           static_cast<std::uint64_t>(environment_.settings.cleaner_bytes_per_second)};
   if (environment_.rng) budget.seed = {environment_.rng->Next(), environment_.rng->Next()};
   auto ended = scope_.Guard(
-      [this, group = *group, began = environment_.loop.Now(), directory = partition->directory()](
-          Result<wal::CompactionOutcome> outcome) { Ended(group, directory, began, outcome); });
+      [this, group = *group, began = environment_.loop.Now(),
+       directory = partition->log().directory()](Result<wal::CompactionOutcome> outcome) {
+        Ended(group, directory, began, outcome);
+      });
   counters_.running = true;
-  partition->log().Compact(*permit, budget, *plan, std::move(ended));
+  CompactLog(partition->log(), *permit, budget, *plan, std::move(ended));
 }
 
 void Compactor::Ended(GroupId group, const std::string& directory, Instant began,

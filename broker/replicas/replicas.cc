@@ -4,13 +4,14 @@
 #include <utility>
 
 #include "base/steps.h"
+#include "broker/model/display_name.h"
+#include "broker/partition/machine/replica_machine.h"
 #include "broker/partition/schemas/schema_validator.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/moves.h"
 #include "metadata/image/directory_claim.h"
 #include "metadata/image/format_version.h"
 #include "metadata/image/wish.h"
-#include "wal/log/segment/names.h"
 
 namespace kronika::broker {
 namespace {
@@ -19,10 +20,6 @@ constexpr Duration kTimerPeriod = std::chrono::milliseconds(250);
 constexpr std::size_t kSweepPeriods = 120;  // 30 s
 constexpr std::size_t kSweptMin = 20;
 constexpr std::size_t kReviewsPerStep = 250;
-
-std::string FolderOf(const metadata::PartitionRef& place) {
-  return wal::PartitionDirectory(place.topic->FolderPrefix(), place.partition->number);
-}
 
 std::optional<GroupId> GroupOfPartition(const metadata::TopicPtr& topic, std::int32_t partition) {
   if (!topic || partition < 0 || partition >= std::ssize(topic->partitions)) return std::nullopt;
@@ -74,6 +71,16 @@ Replicas::~Replicas() {
   environment_.groups.hooks().display_name = nullptr;
 }
 
+void Replicas::Recover(ShardStartPlan plan, const metadata::ImagePtr& image) {
+  image_ = image;
+  folders_.OnImage(*image);
+  environment_.groups.hooks().display_name = [this](GroupId group) {
+    return DisplayName(*image_, group);
+  };
+  TakeConfigs(*image);
+  creator_.Recover(std::move(plan));
+}
+
 void Replicas::Stop() {
   environment_.loop.Cancel(timer_);
   // A group that is closed answers its readers, who go on to look for other partitions.
@@ -98,6 +105,7 @@ bool Replicas::StopSome() {
 }
 
 void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
+  CheckOnLoop(environment_.loop);
   image_ = image;
   folders_.OnImage(*image);
   if (!delta.topics.empty() || !delta.groups.empty()) partitions_.ClearCache();
@@ -116,29 +124,28 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
     // predecessor (SAFETY A14).
     if (local && local->self().incarnation.value > image->applied.value) continue;
     if (local && local->self() != self) {
-      Remove(id);  // gone, or replaced by a newer incarnation of this broker
+      remover_.Remove(id);  // gone, or replaced by a newer incarnation of this broker
       local = nullptr;
     }
     if (!place) environment_.groups.leader_states().Erase(id);
-    if (fences_.StaysFenced(id, place, *image, metadata_last_)) continue;
+    if (fences_.StaysFenced(id, place, *image, remover_.metadata_last())) continue;
     if (!place || !self.valid() ||
         (!local && !metadata::PlacedIn(*image, self, environment_.directory))) {
-      RemoveFenced(id);
+      remover_.RemoveFenced(id);
       continue;
     }
     if (!local && (!fences_.contains(id) || !change.before ||
                    change.before.partition->members.ReplicaOf(environment_.self) != self)) {
-      const bool fenced = Unfence(id);
-      Create(place, self, fenced);
+      const bool fenced = remover_.Unfence(id);
+      creator_.Create(place, self, fenced);
     } else if (local) {
-      Place(id, place);
+      creator_.Place(id, place);
     }
     PursueWish(place);
     reviews_.MarkDue(id);
   }
-  RemoveUnplaced(*image);
-  if (image->applied >= metadata_last_ && !std::exchange(replayed_, true))
-    ForgetFencesOfOthers(*image);
+  remover_.RemoveUnplaced();
+  remover_.ForgetFencesOfOthers();
   for (const auto& change : delta.topics) {
     if (!change.after || !change.before) continue;
     for (const auto& partition : change.after->partitions) {
@@ -150,56 +157,6 @@ void Replicas::OnImage(const metadata::ImagePtr& image, const metadata::Delta& d
       if (RaiseEpoch(partition->group, *change.after)) reviews_.MarkDue(partition->group);
     }
   }
-}
-
-void Replicas::Create(const metadata::PartitionRef& place, raft::ReplicaId self,
-                      bool succeeds_fenced) {
-  const metadata::Partition& partition = *place.partition;
-  bool founding = partition.BootsFounding(self);
-  raft::Created created{.self = self};
-  if (founding) {
-    created.membership = partition.members.FoundingMembership();
-    created.floor = partition.epoch_floor;
-  }
-  raft::GroupSpec spec{
-      .id = partition.group, .self = self, .created = created, .succeeds = succeeds_fenced};
-  spec.recovered.hard_state.term = created.floor;
-  spec.recovered.start.membership = created.membership;
-  wal::Manifest manifest{
-      .group = partition.group, .generation = created.generation, .incarnation = self.incarnation};
-  Add({std::move(spec), std::move(manifest)}, place);
-}
-
-void Replicas::Add(Beginning beginning, const metadata::PartitionRef& place) {
-  GroupId id = beginning.spec.id;
-  metadata::TopicSettings settings;
-  if (place) settings = topic_settings_.Of(place.topic, place.partition->number);
-  auto machine = std::make_unique<Replica>(shared_, std::move(beginning.manifest), settings);
-  Replica* partition = machine.get();
-  if (beginning.staged) partition->snapshots().SwapBeforeOpening(std::move(beginning.staged));
-  partition->ahead().Recover(std::move(beginning.written_ahead));
-  partitions_.Add(id, partition);
-  partition->Bind(environment_.groups.AddGroup(std::move(beginning.spec), std::move(machine)));
-  if (place) Place(id, place);
-}
-
-// A replica learns its name: from its creation, or from the image some time after its recovery.
-void Replicas::Place(GroupId group, const metadata::PartitionRef& place) {
-  Replica* partition = FindGroup(group);
-  if (!partition || !WaitsForFolder(partition->log().state())) return;
-  if (partition->directory().empty()) partition->log().SetDirectory(FolderOf(place));
-  partition->log().SetSettings(topic_settings_.Of(place.topic, place.partition->number));
-  if (place.topic->internal()) partition->log().group()->UseMainLink();
-  KeepState(*partition, place);
-  OpenLog(*partition);
-}
-
-void Replicas::OpenLog(Replica& replica) {
-  const GroupId group = replica.log().group_id();
-  if (!folders_.Acquire(replica.directory(), group)) return;
-  const bool is_internal = replica.kept_state() != nullptr;
-  if (dirs_) replica.log().set_data_dir(dirs_->Assign(replica.directory(), group, is_internal));
-  replica.OpenLog();
 }
 
 bool Replicas::IsOwn(const metadata::PartitionRef& place) const {
@@ -214,12 +171,8 @@ void Replicas::OnFolderRetired(const std::string& folder) {
 }
 
 void Replicas::OnFolderFree(const std::string& folder) {
-  for (const GroupId id : folders_.TakeWaiting(folder)) {
-    Replica* partition = FindGroup(id);
-    if (!partition || partition->directory() != folder || !WaitsForFolder(partition->log().state()))
-      continue;
-    OpenLog(*partition);
-  }
+  CheckOnLoop(environment_.loop);
+  creator_.OnFolderFree(folder);
 }
 
 // The metadata record is the wish, the group's own log the fact (SAFETY A13): its leader proposes,
@@ -277,20 +230,20 @@ void Replicas::OnTimer() {
 }
 
 void Replicas::Review(GroupId id) {
-  Replica* partition = FindGroup(id);
+  ReplicaMachine* partition = partitions_.Find(id);
   if (partition == nullptr) return;
   partition->OnTimer();
   const auto place = image_ ? image_->FindGroup(id) : metadata::PartitionRef{};
   const bool wished = place && place.partition->members.wish;
   if (wished) PursueWish(place);
   const bool too_low = place && RaiseEpoch(id, *place.topic);
-  const bool orphaned = place && EndOrphanedMirror(*partition, *image_);
+  const bool orphaned = place && EndOrphanedMirror(partition->replica(), *image_);
   if (wished || too_low || orphaned) reviews_.MarkDue(id);
   if (!partition->log().AllInSegments()) reviews_.MarkActive(id);
 }
 
 bool Replicas::CreationsPending() const {
-  return removals_pending_ > 0 || folders_.HoldsCheckpoints() ||
+  return remover_.has_pending() || folders_.HoldsCheckpoints() ||
          environment_.groups.CreationsPending();
 }
 
@@ -299,32 +252,41 @@ bool Replicas::Expects(GroupId group, Incarnation incarnation) const {
   if (!members || fences_.contains(group)) return false;
   if (const auto place = image_->FindGroup(group); place && !IsOwn(place)) return false;
   // A record that is applied again may have removed it in the last life.
-  if (image_->applied < metadata_last_) return false;
+  if (image_->applied < remover_.metadata_last()) return false;
   const raft::ReplicaId self = members->ReplicaOf(environment_.self);
   return self.incarnation == incarnation &&
          metadata::PlacedIn(*image_, self, environment_.directory);
 }
 
 Replica* Replicas::FindGroup(GroupId group) {
+  ReplicaMachine* machine = FindMachine(group);
+  return machine != nullptr ? &machine->replica() : nullptr;
+}
+
+ReplicaMachine* Replicas::FindMachine(GroupId group) {
+  CheckOnLoop(environment_.loop);
   return partitions_.Find(group);
 }
 
 Partition* Replicas::Find(const Uuid& topic, std::int32_t partition) {
+  CheckOnLoop(environment_.loop);
   const auto number = static_cast<std::size_t>(partition);
   const ReplicaTable::Entry cached = partitions_.FindCached(topic, number);
-  if (cached.replica != nullptr) return PartitionOf(cached);
+  if (cached.machine != nullptr) return PartitionOf(cached);
   const auto group = image_ ? GroupOfPartition(image_->FindTopic(topic), partition) : std::nullopt;
   return group ? PartitionOf(partitions_.FindAndCache(topic, number, *group)) : nullptr;
 }
 
 Partition* Replicas::FindStored(const Uuid& topic, std::int32_t partition) {
+  CheckOnLoop(environment_.loop);
   const auto group =
       image_ ? GroupOfPartition(image_->FindStoredTopic(topic), partition) : std::nullopt;
-  return group ? PartitionOf({*group, FindGroup(*group)}) : nullptr;
+  return group ? PartitionOf({*group, partitions_.Find(*group)}) : nullptr;
 }
 
 Partition* Replicas::PartitionOf(ReplicaTable::Entry entry) {
-  if (!fences_.contains(entry.group)) return entry.replica;
+  if (!fences_.contains(entry.group))
+    return entry.machine != nullptr ? &entry.machine->replica() : nullptr;
   const auto place = dirs_ ? image_->FindGroup(entry.group) : metadata::PartitionRef();
   const DataDirId dir = place ? dirs_->placements().Find(FolderOf(place)).dir : kFirstDataDir;
   return &fenced_partitions_.try_emplace(dir, dir).first->second;
@@ -335,7 +297,7 @@ PartitionEnvironment Replicas::MakeEnvironment() {
   auto fence_soon = [this](GroupId group, const Error& error) {
     scope_.Post([this, group, why = error.Describe()] {
       const raft::Group* replica = environment_.groups.Find(group);
-      if (replica != nullptr) Fence(group, {replica->self().incarnation, why});
+      if (replica != nullptr) remover_.Fence(group, {replica->self().incarnation, why});
     });
   };
   return {environment_.loop,
@@ -378,7 +340,7 @@ std::unique_ptr<ShardDirs> Replicas::MakeDirs() {
   };
   // An install that has filled its disk would neither end nor let its replica leave.
   const auto on_stalled = [this](GroupId group) {
-    if (Replica* replica = FindGroup(group)) replica->snapshots().DiscardForMove();
+    if (ReplicaMachine* machine = FindMachine(group)) machine->snapshots().DiscardForMove();
   };
   return std::make_unique<ShardDirs>(ShardDirs::Environment{
       environment_.loop, environment_.log, environment_.kv, environment_.dirs, environment_.self,
@@ -398,18 +360,20 @@ void Replicas::TakeConfigs(const metadata::Image& image) {
   for (const auto& [group, partition] : partitions_) {
     const auto place = image.FindGroup(group);
     if (!place) continue;
-    TakeSettings(group, *partition, topic_settings_.Of(place.topic, place.partition->number),
-                 reviews_);
+    TakeSettings(group, partition->replica(),
+                 topic_settings_.Of(place.topic, place.partition->number), reviews_);
   }
 }
 
 // A hidden topic comes back as it was, so nothing of it is compacted or expires meanwhile.
 std::optional<WalkedReplica> Replicas::WalkFrom(GroupId from) const {
+  CheckOnLoop(environment_.loop);
   const auto next = partitions_.lower_bound(from);
   if (next == partitions_.end()) return std::nullopt;
   const bool any_hidden = image_ && !image_->hidden_names.empty();
   const auto place = any_hidden ? image_->FindGroup(next->first) : metadata::PartitionRef{};
-  return WalkedReplica{next->first, place && place.topic->hidden ? nullptr : next->second};
+  return WalkedReplica{next->first,
+                       place && place.topic->hidden ? nullptr : &next->second->replica()};
 }
 
 std::unique_ptr<Compactor> Replicas::MakeCompactor() {

@@ -93,8 +93,8 @@ void Retention::Delete(Replica& partition, const wal::Expiry& expiry) {
   if (++check_->partitions <= kToldMax) {
     environment_.log.Info(
         "{}: retention is deleting the records below offset {}: {} ({} bytes), {} of them by age{}",
-        partition.directory(), expiry.before, Plural(expiry.segments, "segment"), expiry.bytes,
-        expiry.by_age,
+        partition.log().directory(), expiry.before, Plural(expiry.segments, "segment"),
+        expiry.bytes, expiry.by_age,
         expiry.remote_bytes > 0 ? fmt::format("; {} bytes in the bucket", expiry.remote_bytes)
                                 : "");
   } else {
@@ -103,11 +103,12 @@ void Retention::Delete(Replica& partition, const wal::Expiry& expiry) {
   counters_.segments += expiry.segments;
   counters_.bytes += expiry.bytes;
   // What fails is decided again at the next check, here or by another leader.
-  partition.DeleteRecords(expiry.before, [&log = environment_.log, name = partition.directory()](
-                                             const AppendResult& result) {
-    if (result.error == KafkaError::kNone) return;
-    log.Debug("{}: retention deleted nothing: {}", name, result.text);
-  });
+  partition.DeleteRecords(
+      expiry.before,
+      [&log = environment_.log, name = partition.log().directory()](const AppendResult& result) {
+        if (result.error == KafkaError::kNone) return;
+        log.Debug("{}: retention deleted nothing: {}", name, result.text);
+      });
 }
 
 }  // namespace kronika::broker

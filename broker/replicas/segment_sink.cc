@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "broker/partition/machine/replica_machine.h"
 #include "metadata/image/format_version.h"
 
 namespace kronika::broker {
@@ -14,7 +15,7 @@ SegmentSink::SegmentSink(Loop& loop, wal::Journal& journal, Replicas& replicas,
   journal_.SetPayloadSink(
       [this, &replicas](const wal::PayloadRun& run, Done<wal::RunReferences> done) {
         if (!stored_after_ || checkpointer_.counters().completed < *stored_after_) return false;
-        Replica* replica = replicas.FindGroup(run.group);
+        ReplicaMachine* replica = replicas.FindMachine(run.group);
         return replica != nullptr && replica->ahead().Write(run, watchdog_.Watch(std::move(done)));
       });
 }

@@ -10,9 +10,9 @@ from tree import blank
 
 CALLERS = {
     r"[.>]DeleteRecords\(": ("kafka/api/21_delete_records.cc", "partition/replica.cc", "replicas/retention.cc"),
-    r"\bSet(Log|Local)?Start\(": ("partition/apply_control.cc", "partition/replica.cc", "partition/replica_log.cc",
-                                  "partition/replica_tiers.cc"),
-    r"\bCompactionTask\b": ("partition/replica_log.cc",),
+    r"\bSet(Log|Local)?Start\(": ("partition/log_upkeep.cc", "partition/machine/apply_control.cc",
+                                  "partition/machine/replica_machine.cc", "partition/replica_log.cc", "partition/replica_tiers.cc"),
+    r"\bCompactionTask\b": ("partition/log_upkeep.cc",),
     r"\bstore_?(\.|->)Delete\(": ("bucket/folder_sweeper.cc", "bucket/mark_writer.cc", "tiering/extent_remover.cc"),
     r"\bRemovalOf\(|\.intent = \S*(kDiscard|kForGood)": ("controller/controller_service.cc", "replicas/discards.cc"),
     r"\bop::ReplaceReplica::Request\b": ("replicas/replica_replacer.cc", "rpc/calls.cc"),

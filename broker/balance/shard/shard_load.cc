@@ -57,7 +57,8 @@ void NoteFailingMove(const raft::SnapshotRouter& snapshots, GroupId group,
 // What the replica drops when its disk fills (partition/replica_tiers.h).
 std::uint64_t DroppableBytes(const ReplicaLog& log) {
   const wal::PartitionLog* local = log.open_log();
-  if (!local || !log.reads_bucket() || !log.settings().remote.uploads || log.settings().compacts)
+  if (!local || !log.catalog().serves_reads() || !log.settings().remote.uploads ||
+      log.settings().compacts)
     return 0;
   return log.bytes() - std::min(log.bytes(), local->BytesFrom(log.catalog()->end_offset()));
 }

@@ -7,6 +7,7 @@
 
 #include "base/steps.h"
 #include "broker/model/display_name.h"
+#include "broker/partition/machine/replica_machine.h"
 #include "broker/recovery/next_image.h"
 #include "broker/replicas/replicas.h"
 #include "raft/group_walk.h"
@@ -30,9 +31,10 @@ std::int64_t EndBehind(const std::vector<raft::Entry>& entries, std::int64_t end
 }
 
 // Transactions that begin in entries which are not applied are not counted.
-void DescribeRecords(SurveyedReplica& out, const Replica& replica,
+void DescribeRecords(SurveyedReplica& out, ReplicaMachine& machine,
                      const std::vector<raft::Entry>& unapplied) {
-  out.committed_offset = EndBehind(replica.committed_not_open(), replica.Status().high_watermark);
+  const Replica& replica = machine.replica();
+  out.committed_offset = EndBehind(machine.committed_not_open(), replica.Status().high_watermark);
   out.end_offset = EndBehind(unapplied, out.committed_offset);
   for (const ActiveProducer& producer : replica.Producers())
     out.open_transactions += producer.transaction_first_offset >= 0 ? 1 : 0;
@@ -96,7 +98,7 @@ void ShardSurvivor::Describe(Callback<ShardSurvey> done) {
 void ShardSurvivor::AddToSurvey(raft::Group& group, ShardSurvey& survey) const {
   survey.settled = survey.settled && group.Settled();
   survey.term_max = std::max(survey.term_max, group.status().term);
-  const Replica* replica = environment_.replicas.FindGroup(group.id());
+  ReplicaMachine* replica = environment_.replicas.FindMachine(group.id());
   if (replica == nullptr || environment_.replicas.fenced().contains(group.id())) return;
   const auto unapplied = group.applied().DurableUnapplied();
   DescribeRecords(survey.replicas.emplace_back(DescribeLog(group, unapplied)), *replica, unapplied);

@@ -5,6 +5,7 @@
 
 #include "base/plural.h"
 #include "base/steps.h"
+#include "broker/partition/machine/replica_machine.h"
 #include "broker/replicas/replicas.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/image/format_version.h"
@@ -32,11 +33,11 @@ void FindCandidates(Replicas& replicas, const Evening& plan, Callback<Candidates
       }
       from = GroupId{next->group.value + 1};
       // A hidden topic takes room like any other.
-      Replica& replica = *replicas.FindGroup(next->group);
-      ReplicaLog& log = replica.log();
-      if (!log.is_open() || log.data_dir() != plan.from || replica.Place().move) continue;
+      ReplicaMachine& machine = *replicas.FindMachine(next->group);
+      ReplicaLog& log = machine.log();
+      if (!log.is_open() || log.data_dir() != plan.from || machine.replica().Place().move) continue;
       // Internal topics stay in the one directory that is never offline.
-      if (plan.from == kFirstDataDir && replica.kept_state() != nullptr) continue;
+      if (plan.from == kFirstDataDir && machine.kept_state() != nullptr) continue;
       work += log.segment_count();
       if (log.bytes() <= plan.bytes) found.push_back({next->group, log.bytes()});
     }

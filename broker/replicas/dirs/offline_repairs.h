@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "broker/disks/placements.h"
-#include "broker/replicas/fences.h"
+#include "broker/replicas/lifecycle/fences.h"
 #include "broker/replicas/replica_replacer.h"
 #include "metadata/configs/broker_configs.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/plural.h"
-#include "broker/partition/replica.h"
+#include "broker/partition/machine/replica_machine.h"
 #include "raft/group/journal_log_store.h"
 
 namespace kronika::broker {
@@ -21,7 +21,7 @@ std::size_t StepBytes(const wal::JournalOptions& options) {
 
 }  // namespace
 
-void BacklogReplay::Add(Replica& replica, wal::GroupRange entries) {
+void BacklogReplay::Add(ReplicaMachine& replica, wal::GroupRange entries) {
   if (backlogs_.empty()) {
     began_ = scope_.Now();
     scope_.Post([this] { Step(); });

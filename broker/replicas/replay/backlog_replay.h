@@ -23,7 +23,7 @@
 
 namespace kronika::broker {
 
-class Replica;
+class ReplicaMachine;
 
 class BacklogReplay {
  public:
@@ -39,7 +39,7 @@ class BacklogReplay {
   explicit BacklogReplay(Environment environment) : environment_(std::move(environment)) {}
 
   // The replica's group was added with `has_backlog`. The replica may end at any time.
-  void Add(Replica& replica, wal::GroupRange entries);
+  void Add(ReplicaMachine& replica, wal::GroupRange entries);
   // False if nothing is left, or only replicas whose logs are not open.
   bool IsWorking() const;
   // For how long the present read has been under way. No checkpoint begins meanwhile.
@@ -47,7 +47,7 @@ class BacklogReplay {
 
  private:
   struct Backlog {
-    Replica* replica = nullptr;
+    ReplicaMachine* replica = nullptr;
     Lifetime::Watch watch;  // of the replica
     wal::GroupRange left;
     bool unwritten = false;  // something was applied since the replica was last asked to write

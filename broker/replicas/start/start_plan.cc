@@ -5,7 +5,7 @@
 #include <charconv>
 #include <tuple>
 
-#include "broker/partition/staged_installs.h"
+#include "broker/partition/machine/staged_installs.h"
 #include "wal/log/segment/names.h"
 
 namespace kronika::broker {

@@ -121,7 +121,7 @@ void ScrubPass::CompareWithBucket(GroupId group, Callback<void> done) {
     done(std::unexpected(store_failure_));
   };
   audits_[group] = std::make_unique<CatalogAudit>(
-      watch->tiering(), CatalogAudit::Query{log->catalog()}, std::move(audited));
+      watch->tiering(), CatalogAudit::Query{log->catalog().get()}, std::move(audited));
 }
 
 }  // namespace kronika::broker

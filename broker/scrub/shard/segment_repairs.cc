@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/partition/log_upkeep.h"
 #include "broker/replicas/replicas.h"
 #include "broker/rpc/peer_calls.h"
 
@@ -121,7 +122,7 @@ wal::RepairSources SegmentRepairs::SourcesOf(GroupId group, BrokerId peer) {
   auto make_durable = [this, owner = scope_.watch(), group](Done<void> done) {
     ReplicaLog* replica = !owner.ended() ? environment_.FindOpen(group) : nullptr;
     if (replica == nullptr) return done(Fail(ErrorCode::kShutdown, "the partition was closed"));
-    replica->MakeManifestDurable(std::move(done));
+    MakeManifestDurable(*replica, std::move(done));
   };
   return {std::move(fetch), std::move(make_durable)};
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/crc32c.h"
+#include "broker/partition/machine/replica_machine.h"
 #include "broker/replicas/replicas.h"
 #include "broker/rpc/peer_calls.h"
 
@@ -29,7 +30,7 @@ bool MayHaveCatalogAhead(const ScrubEnvironment& environment, const ReplicaLog& 
 std::uint32_t CrcOfState(const ReplicaLog& log) {
   LeWriter out;
   out.Blob(log.shares().Encode());
-  const wal::Catalog catalog = log.CopyCatalog();
+  const wal::Catalog catalog = CopyCatalog(log);
   for (const wal::Span& span : catalog.spans)
     out.Blob(catalog.KeyOf(span)).Int(span.last.trailer_crc);
   out.Raw(AsBytes(log.mirror().Encode()));
@@ -57,7 +58,7 @@ void DigestOwnState(const ScrubEnvironment& environment, Scope& scope, GroupId g
   };
   const ReplicaLog* log = environment.FindOpen(group);
   if (log == nullptr || log->group()->applied().start().index >= at) return answer(std::nullopt);
-  environment.replicas.FindGroup(group)->AfterEntry(at, scope.Guard(answer));
+  environment.replicas.FindMachine(group)->AfterEntry(at, scope.Guard(answer));
   scope.RunAfter(kIndexPatience, [answer] { answer(std::nullopt); });
 }
 

@@ -31,7 +31,8 @@ std::vector<SegmentFileOnDisk> SegmentFilesOf(SimBroker& broker) {
     const broker::Replica* replica = broker.FindReplica(group);
     if (replica == nullptr || image->FindMembers(group)->voters.size() < 3) continue;
     const metadata::Topic& topic = *image->FindGroup(group).topic;
-    folders[replica->directory()] = topic.internal() || topic.Config("cleanup.policy") != nullptr;
+    folders[replica->log().directory()] =
+        topic.internal() || topic.Config("cleanup.policy") != nullptr;
   }
   std::vector<SegmentFileOnDisk> out;
   for (const std::string& path : broker.disk().Names()) {

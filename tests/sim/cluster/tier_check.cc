@@ -137,7 +137,7 @@ void TierCheck::LookAtBrokers() {
 void TierCheck::LookAtReplica(SimBroker& broker, const broker::ReplicaLog& log) {
   if (log.group() != nullptr && LeadsWithUncheckedClock(broker, *log.group(), scope_.WallNowMs()))
     dated_ahead_.insert(log.group_id());
-  const wal::CatalogPtr& catalog = log.catalog();
+  const wal::CatalogPtr& catalog = log.catalog().get();
   if (!catalog) {
     // Before the first upload is committed, the log's start releases the objects of failed ones.
     const metadata::ImagePtr image = broker.broker().Image();

@@ -27,7 +27,7 @@ std::optional<UploadedObject> AwaitNewObject(MixedCluster& mixed) {
     SimBroker* leader = mixed.LeaderOf(kKeptTopic);
     if (!leader) return false;
     const GroupId group = leader->broker().Image()->FindTopic(kKeptTopic)->partitions[0]->group;
-    catalog = leader->FindReplica(group)->log().catalog();
+    catalog = leader->FindReplica(group)->log().catalog().get();
     return catalog && catalog->serves_reads() && catalog->spans.back().base_offset >= written;
   };
   if (!PollUntil(mixed.cluster, is_uploaded, seconds(10))) return std::nullopt;

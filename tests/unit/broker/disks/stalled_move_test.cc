@@ -19,13 +19,13 @@ class StalledMove : public ReplicaTest, public ReplicaDirs {
  protected:
   bool RefusesInstalls() {
     std::string why;
-    const auto sink = partition_->OpenInstallSink({.index = Index{40}});
+    const auto sink = machine_->OpenInstallSink({.index = Index{40}});
     sink->Write({}, [&](const Status& written) { why = written ? "" : written.error().text; });
     Run();
     return why.contains("moving to another disk");
   }
   std::size_t StagedFoldersAfterAStall() {
-    partition_->snapshots().DiscardForMove();
+    machine_->snapshots().DiscardForMove();
     Run();
     return disk_.CountFolders("-install");
   }
@@ -37,7 +37,7 @@ TEST_F(StalledMove, OnlyOnALowDiskAnInstallIsDiscardedAndRefusedUntilTheMoveEnds
   dirs_ = this;
   Begin({.voters = {kSelf, kSecond, kThird}});
   disk_.WriteAll("t-0.1-install/0.log", "staged");
-  partition_->snapshots().OnStagedFolderFound();
+  machine_->snapshots().OnStagedFolderFound();
   EXPECT_EQ(StagedFoldersAfterAStall(), 1U);
   disk_.SetCapacity(kReserveBytes * 3 / 4);
   reserve_.Start();

@@ -2,7 +2,7 @@
 // voter, so Run() commits.
 #include <gtest/gtest.h>
 
-#include "broker/replicas/settings_cache.h"
+#include "broker/replicas/lifecycle/settings_cache.h"
 #include "broker/share/share_leader.h"
 #include "tests/unit/broker/partition/replica_world.h"
 #include "tests/unit/broker/share/share_world.h"
@@ -185,7 +185,7 @@ TEST_F(ReplicaTest, AMirrorTakesShareOffsetsButServesTheGroupOnlyAfterItsEnd) {
   partition_->mirror()->End(1, {});
   Run();
   EXPECT_NE(partition_->shares()->Find("g"), nullptr);
-  partition_->Close();
+  machine_->Close();
 }
 
 TEST_F(MirrorLog, AnEmptyLogStartsWhereTheSourceDoesEvenInsideABatch) {
@@ -193,7 +193,7 @@ TEST_F(MirrorLog, AnEmptyLogStartsWhereTheSourceDoesEvenInsideABatch) {
   EXPECT_EQ(Read(101).error, KafkaError::kOffsetOutOfRange);
   EXPECT_EQ(Flatten(Read(102).records).text(), At(100, 101, 5).text());
   EXPECT_EQ(Position().lost_records, 0);
-  EXPECT_EQ(Open(Checkpoint())->Status().log_start_offset, 102);
+  EXPECT_EQ(Open(Checkpoint())->replica().Status().log_start_offset, 102);
 }
 
 TEST_F(MirrorLog, OffsetsBelowTheSourcesStartCountAsLostOnce) {
@@ -462,7 +462,7 @@ TEST_F(MirrorLog, CheckpointsCarryTheState) {
   EXPECT_TRUE(wal::EncodeManifest(manifest).starts_with("KPM6"));
   EXPECT_EQ(Open(manifest)->log().mirror().Encode(), partition_->log().mirror().Encode());
   manifest.mirror.pop_back();
-  EXPECT_FALSE(Open(manifest)->Status().readable);
+  EXPECT_FALSE(Open(manifest)->replica().Status().readable);
 }
 
 TEST_F(MirrorLog, SnapshotsCarryTheState) {
@@ -470,7 +470,7 @@ TEST_F(MirrorLog, SnapshotsCarryTheState) {
   const raft::LogStart start{.index = group_->status().applied, .term = Term{101}};
   const auto other = Open({.group = kGroup, .directory = "t-1"});
   std::unique_ptr<raft::InstallSource> source;
-  partition_->OpenInstallSource(start, [&](auto opened) { source = std::move(opened).value(); });
+  machine_->OpenInstallSource(start, [&](auto opened) { source = std::move(opened).value(); });
   Run();
   const auto sink = other->OpenInstallSink(start);
   for (raft::InstallSource::Chunk chunk;;) {

@@ -41,9 +41,10 @@ TEST_F(ReplicaLogTest, OnlyAnExhaustedDiskLosesDeletedSegmentsWithoutAManifest) 
     ASSERT_TRUE(log.local()->Append(builder.Build(), Index{index}, 0));
   }
   log.local()->SetDurable(Index{2});
+  SegmentSweeper sweeper(log);
   const auto is_there_after = [&](int seconds) {
     for (int i = 0; i < seconds; ++i) {
-      log.OnTimer(false);
+      sweeper.OnTimer(false);
       scheduler_.RunFor(std::chrono::seconds(1));
     }
     return disk_.ReadAll("t-0/00000000000000000000.log").has_value();

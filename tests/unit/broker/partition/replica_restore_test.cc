@@ -108,7 +108,7 @@ TEST_F(ReplicaRestore, BatchesKeepTheirOffsetsAndBytesThroughARestart) {
   EXPECT_EQ(wal::ParseBatchHeader(Read(*partition_).records.at(0).bytes())->leader_epoch, 1);
   const wal::Manifest manifest = Checkpoint();
   EXPECT_EQ(manifest.segments.size(), 3U) << "an index counts offsets in 32 bits";
-  ExpectWhole(*Open(manifest));
+  ExpectWhole(Open(manifest)->replica());
 }
 
 TEST_F(ReplicaRestore, AnAnswerBeginsWithAGapOnlyAtTheEnd) {
@@ -120,14 +120,14 @@ TEST_F(ReplicaRestore, AnAnswerBeginsWithAGapOnlyAtTheEnd) {
   };
   EXPECT_EQ(first_at(*partition_, 113), kFar);
   const auto restarted = Open(Checkpoint());
-  Read(*restarted, 112);
-  EXPECT_EQ(first_at(*restarted, 113), kFar);
-  EXPECT_EQ(first_at(*restarted, kFar + 1), kFar + 1);
+  Read(restarted->replica(), 112);
+  EXPECT_EQ(first_at(restarted->replica(), 113), kFar);
+  EXPECT_EQ(first_at(restarted->replica(), kFar + 1), kFar + 1);
 }
 
 TEST_F(ReplicaRestore, AnEmptyLogKeepsItsStart) {
   EXPECT_EQ(Restore({}, kStart).base_offset, kStart);
-  const PartitionStatus again = Open(Checkpoint())->Status();
+  const PartitionStatus again = Open(Checkpoint())->replica().Status();
   EXPECT_EQ(again.log_start_offset, kStart);
   EXPECT_EQ(again.high_watermark, kStart);
   EndRestore();
@@ -139,7 +139,7 @@ TEST_F(ReplicaRestore, AFullInstallCopiesTheLog) {
   const raft::LogStart start{.index = group_->status().applied, .term = Term{1}};
   const auto other = Open({.group = kGroup, .directory = "t-1"});
   std::unique_ptr<raft::InstallSource> source;
-  partition_->OpenInstallSource(start, [&](auto opened) { source = std::move(opened).value(); });
+  machine_->OpenInstallSource(start, [&](auto opened) { source = std::move(opened).value(); });
   Run();
   const auto sink = other->OpenInstallSink(start);
   for (raft::InstallSource::Chunk chunk;;) {
@@ -150,14 +150,14 @@ TEST_F(ReplicaRestore, AFullInstallCopiesTheLog) {
     Run();
   }
   sink->Finish([&](Result<std::string> record) {
-    ReadabilityWatch session(*other);
+    ReadabilityWatch session(other->replica());
     EXPECT_TRUE(session.readable());
     other->AdoptInstall(start, record.value(), [](const Status& done) { EXPECT_TRUE(done); });
     EXPECT_FALSE(session.readable())
         << "fetch sessions are notified before the folders are swapped";
   });
   scheduler_.RunFor(std::chrono::seconds(1));
-  ExpectWhole(*other);
+  ExpectWhole(other->replica());
 }
 
 TEST_F(ReplicaRestore, CompactionTakesTheEmptyBatchesAway) {
@@ -165,9 +165,9 @@ TEST_F(ReplicaRestore, CompactionTakesTheEmptyBatchesAway) {
   settings_.compacts = true;
   EndRestore();
   Checkpoint();
-  partition_->log().Compact(gate_.permit(), {.map_bytes_max = 1 << 16},
-                            partition_->log().PlanCompaction().value(),
-                            [](const auto& outcome) { EXPECT_TRUE(outcome); });
+  CompactLog(partition_->log(), gate_.permit(), {.map_bytes_max = 1 << 16},
+             PlanCompaction(partition_->log()).value(),
+             [](const auto& outcome) { EXPECT_TRUE(outcome); });
   scheduler_.RunFor(std::chrono::seconds(2));
   const Slice left = Flatten(Read(*partition_).records);
   EXPECT_EQ(wal::ParseBatchHeader(left.bytes())->base_offset, 111);
@@ -207,7 +207,7 @@ TEST_F(ReplicaRestore, NobodyElseWritesMeanwhile) {
 // Produce() has the id, epoch and sequence of the last restored batch.
 TEST_F(ReplicaRestore, ANewProducerWithARestoredIdIsNoDuplicate) {
   Restore(SparseLog());
-  EXPECT_TRUE(Open(Checkpoint())->Producers().empty());
+  EXPECT_TRUE(Open(Checkpoint())->replica().Producers().empty());
   EndRestore();
   EXPECT_EQ(Produce()->value().base_offset, kFar + 1);
   // As a leader would that has not heard yet that the restore ended.

@@ -38,7 +38,7 @@ TEST_F(ReplicaWithShares, TheManifestHasWhatTheEntriesSay) {
 TEST_F(ReplicaWithShares, UnreadableStateFencesTheReplica) {
   wal::Manifest manifest = Checkpoint();
   manifest.shares += "x";
-  EXPECT_FALSE(Open(std::move(manifest))->Status().readable);
+  EXPECT_FALSE(Open(std::move(manifest))->replica().Status().readable);
   EXPECT_EQ(fences_.size(), 1);
 }
 

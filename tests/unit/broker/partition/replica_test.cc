@@ -43,7 +43,7 @@ TEST_F(ReplicaTest, AFollowerIsInSyncAgainWithTheAcknowledgementThatLevelsIt) {
     group_->Tick(tick);
     Acknowledge(kSecond, 1);
   }
-  partition_->OnTimer();
+  machine_->OnTimer();
   ASSERT_EQ(in_sync(), (std::vector{kSelf.broker, kSecond.broker}));
   Acknowledge(kThird, 0);
   EXPECT_EQ(Produce()->value().error, KafkaError::kNotEnoughReplicas);
@@ -58,7 +58,7 @@ TEST_F(ReplicaTest, AFollowerWithinTheLagIsInSyncAgainThoughItIsNotLevel) {
     group_->Tick(tick);
     Acknowledge(kSecond, 1);
   }
-  partition_->OnTimer();
+  machine_->OnTimer();
   Produce();
   ASSERT_EQ(leader_states_.Find(kGroup)->isr.size(), 2U);
   Acknowledge(kThird, 1);

@@ -215,7 +215,7 @@ TEST_F(ReplicaTransactions, BatchesWithoutASequenceAreNoDuplicates) {
 
 TEST_F(ReplicaTransactions, WhoWaitsIsAnsweredWhenTheReplicaCloses) {
   const auto waits = Offer(kProducer, 0);
-  partition_->Close();
+  machine_->Close();
   Reply();
   EXPECT_EQ(ErrorOf(waits), kNotLeaderOrFollower);
   EXPECT_EQ(partition_->Status().high_watermark, 0);
@@ -306,10 +306,10 @@ TEST_F(ReplicaTransactions, TheManifestHasOpenAndAbortedTransactions) {
   Write(kOther, 0);
   Write(kProducer, 1);
   const auto follower = Open(Checkpoint());
-  const auto read = ReadCommitted(*follower);
+  const auto read = ReadCommitted(follower->replica());
   EXPECT_EQ(OffsetsOf(read), (Offsets{0, 1}));
   EXPECT_EQ(read.aborted, (Aborted{{7, 0}}));
-  EXPECT_EQ(follower->Producers().at(0).transaction_first_offset, 3);
+  EXPECT_EQ(follower->replica().Producers().at(0).transaction_first_offset, 3);
 }
 
 TEST_F(ReplicaTransactions, UnreadableProducersFenceTheReplica) {
@@ -317,8 +317,8 @@ TEST_F(ReplicaTransactions, UnreadableProducersFenceTheReplica) {
   wal::Manifest cut = Checkpoint(), newer = cut;
   cut.producers.pop_back();
   ++newer.producers.front();
-  EXPECT_FALSE(Open(cut)->Status().readable);
-  EXPECT_FALSE(Open(newer)->Status().readable);
+  EXPECT_FALSE(Open(cut)->replica().Status().readable);
+  EXPECT_FALSE(Open(newer)->replica().Status().readable);
   EXPECT_EQ(fences_.size(), 2U);
 }
 
@@ -349,7 +349,7 @@ TEST_F(ReplicaTransactions, ADeletionUnderAReadShowsNoAbortedRecord) {
     deletion.payload = Encode({ControlKind::kLogStart, 2});
     follower->Apply(deletion);
   });
-  EXPECT_EQ(ReadCommitted(*follower).error, kOffsetOutOfRange);
+  EXPECT_EQ(ReadCommitted(follower->replica()).error, kOffsetOutOfRange);
 }
 
 TEST_F(ReplicaTransactions, CompactionStopsAtTheOldestOpenTransaction) {
@@ -363,9 +363,9 @@ TEST_F(ReplicaTransactions, CompactionStopsAtTheOldestOpenTransaction) {
   End(kCommit);
   for (int sequence = 1; sequence < 4; ++sequence) Write(kProducer, sequence);
   Checkpoint();
-  EXPECT_EQ(partition_->log().PlanCompaction().value().uncleanable_from, 2);
+  EXPECT_EQ(PlanCompaction(partition_->log()).value().uncleanable_from, 2);
   End(kCommit);
-  EXPECT_EQ(partition_->log().PlanCompaction().value().uncleanable_from, 4);
+  EXPECT_EQ(PlanCompaction(partition_->log()).value().uncleanable_from, 4);
 }
 
 // It can read so many pairs and batches.

@@ -15,7 +15,7 @@
 #include "base/fake/fake_kv.h"
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
-#include "broker/partition/replica.h"
+#include "broker/partition/machine/replica_machine.h"
 #include "raft/fake/fake_log_store.h"
 #include "tests/unit/broker/model/fake_gate.h"
 #include "wal/record_builder.h"
@@ -56,12 +56,14 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   void StoreFailed(const Error& error) override { ADD_FAILURE() << error.Describe(); }
 
  protected:
-  std::unique_ptr<Replica> Make(std::string directory, std::int32_t min_insync_replicas = 1) {
+  std::unique_ptr<ReplicaMachine> Make(std::string directory,
+                                       std::int32_t min_insync_replicas = 1) {
     return Make({.group = kGroup, .directory = std::move(directory)}, min_insync_replicas);
   }
-  std::unique_ptr<Replica> Make(wal::Manifest manifest, std::int32_t min_insync_replicas = 1) {
-    return std::make_unique<Replica>(Environment(), std::move(manifest),
-                                     Settings(min_insync_replicas));
+  std::unique_ptr<ReplicaMachine> Make(wal::Manifest manifest,
+                                       std::int32_t min_insync_replicas = 1) {
+    return std::make_unique<ReplicaMachine>(Environment(), std::move(manifest),
+                                            Settings(min_insync_replicas));
   }
   metadata::TopicSettings Settings(std::int32_t min_insync_replicas = 1) const {
     return {.min_insync_replicas = min_insync_replicas,
@@ -104,7 +106,7 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
     return out;
   }
   // A replica that knows only the manifest and the segments, and does not lead.
-  std::unique_ptr<Replica> Open(wal::Manifest manifest) {
+  std::unique_ptr<ReplicaMachine> Open(wal::Manifest manifest) {
     auto out = Make(std::move(manifest));
     out->OpenLog();
     return out;
@@ -114,15 +116,16 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   void Begin(const raft::Membership& members, std::int32_t min_insync_replicas = 1,
              std::unique_ptr<PartitionState> state = nullptr) {
     auto machine = Make("t-0", min_insync_replicas);
-    partition_ = machine.get();
+    machine_ = machine.get();
+    partition_ = &machine->replica();
     raft::GroupSpec spec{.id = kGroup, .self = kSelf, .created = raft::Created{.self = kSelf}};
     spec.recovered.start.membership = spec.created->membership = members;
     group_ = std::make_shared<raft::Group>(
         raft::GroupEnvironment{loop_, store_, admission_, *this, rng_, {}}, std::move(spec),
         std::move(machine));
-    partition_->Bind(*group_);
-    if (state) partition_->KeepState({std::move(state), "state/"});
-    partition_->OpenLog();
+    machine_->log().Bind(*group_);
+    if (state) machine_->KeepState({std::move(state), "state/"});
+    machine_->OpenLog();
     group_->Start();
     Run();
   }
@@ -193,6 +196,7 @@ class ReplicaTest : public testing::Test, public raft::GroupHost {
   Tiering* tiering_ = nullptr;
   SchemaValidator* validator_ = nullptr;
   ReplicaDirs* dirs_ = nullptr;
+  ReplicaMachine* machine_ = nullptr;
   Replica* partition_ = nullptr;
   std::shared_ptr<raft::Group> group_;
 };

@@ -1,6 +1,6 @@
 // A full install whose manifest is larger than any record of the journal: a crash at any point
 // recovers to before or after it, never between (SAFETY A8).
-#include "broker/partition/staged_installs.h"
+#include "broker/partition/machine/staged_installs.h"
 
 #include <gtest/gtest.h>
 
@@ -11,6 +11,7 @@
 
 #include "base/fake/fake_kv.h"
 #include "broker/model/store_keys.h"
+#include "broker/partition/machine/replica_machine.h"
 #include "broker/replicas/replicas.h"
 #include "metadata/image/delta.h"
 #include "metadata/image/image.h"
@@ -93,7 +94,7 @@ class World {
   }
 
   raft::Group& group() { return *life_->manager.Find(kGroup); }
-  Replica* partition() { return life_->replicas->FindGroup(kGroup); }
+  ReplicaMachine* partition() { return life_->replicas->FindMachine(kGroup); }
   const std::map<GroupId, FencedReplica>& fenced() const { return life_->replicas->fenced(); }
 
   // Stages all of the stream; what the journal is to record. `then` runs when that is known.
@@ -283,7 +284,7 @@ class World {
 void ExpectWhole(World& world, const Stream& stream, bool installed) {
   ASSERT_TRUE(world.fenced().empty()) << world.fenced().begin()->second.why;
   ASSERT_NE(world.partition(), nullptr);
-  EXPECT_EQ(world.partition()->Status().high_watermark, installed ? stream.end : 0);
+  EXPECT_EQ(world.partition()->replica().Status().high_watermark, installed ? stream.end : 0);
   EXPECT_EQ(world.group().status().applied, installed ? stream.start.index : Index{});
   bool done = false;
   world.Checkpoint([&] { done = true; });
@@ -329,12 +330,12 @@ TEST(StagedInstalls, NewsOfThePartitionOpenNoLogDuringASwap) {
     World world(1);
     world.Install(stream);
     world.RunFor(microseconds(step * 250));
-    if (world.partition()->Status().readable) continue;
+    if (world.partition()->replica().Status().readable) continue;
     ++swaps;
     EXPECT_FALSE(world.partition()->snapshots().FolderInUse().expired())
         << "a removal has to wait for the swap";
     world.WishForOtherMembers();
-    EXPECT_FALSE(world.partition()->Status().readable);
+    EXPECT_FALSE(world.partition()->replica().Status().readable);
     world.RunFor(milliseconds(500));
     ExpectWhole(world, stream, true);
     if (testing::Test::HasFailure()) return;

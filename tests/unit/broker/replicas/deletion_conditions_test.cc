@@ -25,7 +25,7 @@ class LocalConditions : public replicas_test::ReplicasTest {
                        [](const AppendResult&) {});
       Run();
     }
-    log().MakeManifestDurable([](const Status&) {});
+    MakeManifestDurable(log(), [](const Status&) {});
     Run();
     ASSERT_EQ(log().segment_count(), 5U);
   }
@@ -105,15 +105,15 @@ TEST_F(LocalConditions, LocalRetentionNeedsItsPolicyAndALogWithoutACatalog) {
     Configure([deletes](auto& settings) { settings.deletes = deletes; });
     EXPECT_EQ(replica().PlanRetention(gate_.permit()).has_value(), deletes);
   }
-  log().SetCatalog({});
+  log().catalog().Set({});
   EXPECT_FALSE(replica().PlanRetention(gate_.permit()));
 }
 
 TEST_F(LocalConditions, CompactionWaitsForTheUploaderAndForItsLag) {
   Configure([](auto& settings) { settings.compacts = true; });
-  const auto is_due = [this] { return log().PlanCompaction().value_or(wal::CleaningPlan{}).due; };
+  const auto is_due = [this] { return PlanCompaction(log()).value_or(wal::CleaningPlan{}).due; };
   for (const bool is_held : {true, false}) {
-    log().HoldCompaction(is_held);
+    log().catalog().HoldCompaction(is_held);
     EXPECT_EQ(is_due(), !is_held);
   }
   Configure([](auto& settings) { settings.compaction_lag_min_ms = 60'000; });

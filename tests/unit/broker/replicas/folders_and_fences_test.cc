@@ -1,6 +1,6 @@
 // FolderTable and Fences, each alone over fakes.
-#include "broker/replicas/fences.h"
 #include "broker/replicas/folders/folder_table.h"
+#include "broker/replicas/lifecycle/fences.h"
 #include "tests/unit/broker/partition/replica_world.h"
 
 namespace kronika::broker {

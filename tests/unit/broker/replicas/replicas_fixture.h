@@ -10,6 +10,7 @@
 #include "base/fake/fake_kv.h"
 #include "base/fake/sim_loop.h"
 #include "base/rng.h"
+#include "broker/partition/machine/replica_machine.h"
 #include "broker/replicas/replicas.h"
 #include "metadata/image/delta.h"
 #include "metadata/image/image.h"

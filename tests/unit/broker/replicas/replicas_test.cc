@@ -433,7 +433,7 @@ TEST_F(ReplicasTest, ATopicIsMadeAgainInTheFolderOfAFencedReplica) {
                .topic = Directory(101),
                .partitions = {{.group = kNext, .replicas = {{{1}, metadata::kPlacedHere}}}}});
   ASSERT_NE(replicas_->FindGroup(kNext), nullptr);
-  EXPECT_EQ(replicas_->FindGroup(kNext)->directory(), "t-0");
+  EXPECT_EQ(replicas_->FindGroup(kNext)->log().directory(), "t-0");
   EXPECT_FALSE(WaitsForFolder(replicas_->FindGroup(kNext)->log().state()));
 }
 

@@ -173,7 +173,7 @@ TEST_F(CompactorTest, AFailingLogIsNamedUntilAPassSucceedsOrItIsCompactedNoMore)
   const FailingCompactions failing = compactor_.SummarizeFailures();
   ASSERT_EQ(failing.count, 1U);
   EXPECT_TRUE(
-      failing.first.at(kGroup).starts_with(partition_->directory() + ": compaction failed"));
+      failing.first.at(kGroup).starts_with(partition_->log().directory() + ": compaction failed"));
   SetPolicy(false);
   RemovedWithinAMinute();
   EXPECT_EQ(compactor_.SummarizeFailures().count, 0U);

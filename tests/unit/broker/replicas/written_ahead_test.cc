@@ -26,7 +26,7 @@ class WrittenAhead : public ReplicasTest {
     journal.entries[1] = Batch(0);
     Recover(1, 1, recovered);
     ApplyTopicCreated();
-    replicas_->FindGroup(kGroup)->log().MakeManifestDurable([](const Status&) {});
+    MakeManifestDurable(replicas_->FindGroup(kGroup)->log(), [](const Status&) {});
     Run();
     replicas_.reset();
     manager_.reset();
@@ -55,7 +55,7 @@ TEST_F(WrittenAhead, ADiskThatIsShortOfRoomTakesNoRun) {
   RestartWithReferenceInto("t-0/00000000000000000000.log");
   const auto takes = [this] {
     const wal::PayloadRun run{.group = kGroup, .first = {3}, .last = {3}, .last_term = {3}};
-    const bool taken = replicas_->FindGroup(kGroup)->ahead().Write(run, [](const auto&) {});
+    const bool taken = replicas_->FindMachine(kGroup)->ahead().Write(run, [](const auto&) {});
     Run();
     return taken;
   };

@@ -26,7 +26,7 @@ class PartConditions : public TieredReplica, public TierHost {
   std::uint32_t catalog_replacements() const override { return replacements_; }
   const metadata::TopicSettings& settings() const override { return settings_; }
   GroupId group_id() const override { return kGroup; }
-  const std::string& name() const override { return partition_->directory(); }
+  const std::string& name() const override { return partition_->log().directory(); }
   std::int64_t local_start_offset() const override { return 0; }
   std::int64_t last_stable_offset() const override { return 0; }
   std::uint32_t segment_bytes() const override { return 0; }
@@ -240,7 +240,7 @@ class TierConditions : public TieredReplica {
   void SetKind(wal::ChainKind kind) {
     wal::Catalog changed = catalog();
     changed.kind = kind;
-    log().SetCatalog(changed);
+    log().catalog().Set(changed);
   }
   std::int64_t LocalStartAfter(Duration time) {
     Pass(time);
@@ -296,7 +296,7 @@ TEST_F(TierConditions, TheBackupOfACompactedLogDoesNotCountForItsSize) {
   settings_.retention_bytes = 1 << 20;
   wal::Catalog larger = catalog();
   larger.spans.back().end_position += 1 << 20;
-  log().SetCatalog(larger);
+  log().catalog().Set(larger);
   EXPECT_TRUE(HasExpired());
   SetKind(wal::ChainKind::kBackup);
   EXPECT_FALSE(HasExpired());
@@ -318,13 +318,13 @@ class FollowerConditions : public TierConditions {
   void SetUp() override {
     TierConditions::SetUp();
     follower_ = Open(Checkpoint());
-    follower_->Bind(*group_);
+    follower_->log().Bind(*group_);
     Extend(repaired_, 1, bucket_);
     wal::Catalog own = repaired_;
     Extend(own, 3, bucket_);
     Extend(repaired_, 9, bucket_);
     bucket_.objects.erase(own.KeyOf(own.spans.back()));
-    follower_->log().ReplaceCatalog(own);
+    follower_->log().catalog().Replace(own);
     disk_.SetCapacity(kReserveBytes / 2);
     reserve_.Start();
     Run();
@@ -334,7 +334,7 @@ class FollowerConditions : public TierConditions {
     TierConditions::TearDown();
   }
   void FindLoss() {
-    follower_->tiers()->objects()->Suspect(2);
+    follower_->replica().tiers()->objects()->Suspect(2);
     follower_->OnTimer();
     scheduler_.RunFor(5s);
   }
@@ -343,14 +343,14 @@ class FollowerConditions : public TierConditions {
                           .term = Term{9},
                           .leader = kSecond.broker,
                           .last_extent = EncodeLastExtent(repaired_)});
-    follower_->tiers()->OnTimer();
+    follower_->replica().tiers()->OnTimer();
     during_lookup();
     scheduler_.RunFor(1s);
     return follower_->log().catalog()->end_offset() == 1;
   }
 
   wal::Catalog repaired_;
-  std::unique_ptr<Replica> follower_;
+  std::unique_ptr<ReplicaMachine> follower_;
 };
 
 TEST_F(FollowerConditions, AShorterCatalogIsTakenOnlyForALoss) {
@@ -367,7 +367,7 @@ TEST_F(FollowerConditions, NoneIsTakenThatLacksDroppedRecords) {
 TEST_F(FollowerConditions, NoneIsTakenForTheLossOfAnEarlierCatalog) {
   FindLoss();
   ReplicaLog& own = follower_->log();
-  EXPECT_FALSE(TakesCatalog([&] { own.ReplaceCatalog(own.CopyCatalog()); }));
+  EXPECT_FALSE(TakesCatalog([&] { own.catalog().Replace(CopyCatalog(own)); }));
 }
 
 TEST_F(FollowerConditions, NoneIsTakenByAHeldBroker) {

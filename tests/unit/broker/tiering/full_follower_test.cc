@@ -21,7 +21,7 @@ class FullFollower : public TieredReplica {
     wal::Manifest manifest = Checkpoint();
     applied_ = manifest.applied;
     follower_ = Open(std::move(manifest));
-    follower_->Bind(*group_);
+    follower_->log().Bind(*group_);
     follower_->log().SetSettings(settings_);
   }
   void FillDisk() {
@@ -36,8 +36,8 @@ class FullFollower : public TieredReplica {
   // All but the end of a partial install from the leader.
   std::unique_ptr<raft::InstallSink> StageInstall() {
     std::unique_ptr<raft::InstallSource> source;
-    partition_->OpenInstallSource(group_->applied().start(),
-                                  [&](auto opened) { source = std::move(opened).value(); });
+    machine_->OpenInstallSource(group_->applied().start(),
+                                [&](auto opened) { source = std::move(opened).value(); });
     scheduler_.RunFor(1s);
     auto sink = follower_->OpenInstallSink(source->start());
     for (bool is_first = true;; is_first = false) {
@@ -51,7 +51,7 @@ class FullFollower : public TieredReplica {
     }
   }
 
-  std::unique_ptr<Replica> follower_;
+  std::unique_ptr<ReplicaMachine> follower_;
   Index applied_;
 };
 
@@ -75,12 +75,12 @@ TEST_F(FullFollower, DropsWhatIsUploadedAndEndsWithTheLeadersCatalog) {
   EXPECT_EQ(own.catalog()->end_offset(), 40);
   EXPECT_EQ(own.local_start_offset(), 40);
   EXPECT_EQ(own.start_offset(), 0);
-  EXPECT_EQ(Unreadable(follower_.get()).front(), 40);
+  EXPECT_EQ(Unreadable(&follower_->replica()).front(), 40);
 
   for (const raft::Entry& entry : log_disk_.groups().at(kGroup).entries) {
     if (entry.index > applied_) follower_->Apply(entry);
   }
-  EXPECT_EQ(own.CopyCatalog(), catalog());
+  EXPECT_EQ(CopyCatalog(own), catalog());
 }
 
 TEST_F(FullFollower, FindsTheRepairOfALostObjectThatKeepsItFull) {
@@ -96,7 +96,7 @@ TEST_F(FullFollower, FindsTheRepairOfALostObjectThatKeepsItFull) {
   for (const raft::Entry& entry : log_disk_.groups().at(kGroup).entries) {
     if (entry.index > applied_) follower_->Apply(entry);
   }
-  EXPECT_EQ(follower_->log().CopyCatalog(), catalog());
+  EXPECT_EQ(CopyCatalog(follower_->log()), catalog());
 }
 
 TEST_F(FullFollower, RefusesAPartialInstallWithAnOlderCatalog) {
@@ -110,7 +110,7 @@ TEST_F(FullFollower, RefusesAPartialInstallWithAnOlderCatalog) {
   FillDisk();
   // The follower shares the leader's group here, so its whole timer would take it for caught up.
   for (const Instant end = loop_.Now() + 20s; loop_.Now() < end; Run())
-    follower_->tiers()->OnTimer();
+    follower_->replica().tiers()->OnTimer();
   ASSERT_GT(follower_->log().local_start_offset(), 0);
 
   disk_.SetCapacity(100 * kReserveBytes);

@@ -122,7 +122,7 @@ TEST_F(LostObjects, AFollowerUploadsWhatItsLeaderHasDropped) {
   }
   manifest.directory = "f-0";
   const auto follower = Open(std::move(manifest));
-  follower->Bind(*group_);
+  follower->log().Bind(*group_);
   follower->log().SetSettings(settings_);
   log().local()->SetLocalStart(30);
   Lose(20);

@@ -20,8 +20,8 @@ TEST_F(TieredReplica, EveryOffsetIsReadFromTheBucketAlsoAfterARestart) {
   EXPECT_EQ(Unreadable(), Offsets());
   const auto restarted = Open(Checkpoint());
   EXPECT_EQ(restarted->log().local_start_offset(), 300);
-  EXPECT_EQ(restarted->Status().log_start_offset, 0);
-  EXPECT_EQ(Unreadable(restarted.get()), Offsets());
+  EXPECT_EQ(restarted->replica().Status().log_start_offset, 0);
+  EXPECT_EQ(Unreadable(&restarted->replica()), Offsets());
 }
 
 TEST_F(TieredReplica, ListOffsetsTellsBothTiers) {
@@ -116,7 +116,7 @@ TEST_F(TieredReplica, AWokenFetchGetsItsRecordsAlthoughTheirTrailerWasEvicted) {
   wal::Span fills_cache = catalog().spans.back();
   ++fills_cache.last.trailer_position;
   fills_cache.last.trailer_bytes = 32 << 20;
-  shared_.Open(log().catalog()).ReadTrailer(fills_cache, [](const auto&) {});
+  shared_.Open(log().catalog().get()).ReadTrailer(fills_cache, [](const auto&) {});
   EXPECT_GT(read(), 0u);
   EXPECT_EQ(read(), 0u) << "the trailer is still cached";
 }
@@ -126,7 +126,7 @@ TEST_F(TieredReplica, AReadGoesOnInTheBucketIfItsSegmentIsDropped) {
   WriteExtents(3);
   const auto restarted = Open(Checkpoint());
   loop_.Post([&] { restarted->log().local()->SetLocalStart(3); });
-  const ReadResult read = Read(0, restarted.get());
+  const ReadResult read = Read(0, &restarted->replica());
   EXPECT_EQ(read.error, KafkaError::kNone);
   EXPECT_TRUE(read.from_bucket);
 }

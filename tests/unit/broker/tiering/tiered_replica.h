@@ -46,7 +46,7 @@ class TieredReplica : public ReplicaTest, public BucketOwner {
   // With `settings_` as they are now.
   void Pass(Duration time) {
     log().SetSettings(settings_);
-    for (const Instant end = loop_.Now() + time; loop_.Now() < end; Run()) partition_->OnTimer();
+    for (const Instant end = loop_.Now() + time; loop_.Now() < end; Run()) machine_->OnTimer();
   }
 
   void Write(wal::NewRecord record = {.value = "v"}) {
@@ -110,7 +110,7 @@ class TieredReplica : public ReplicaTest, public BucketOwner {
   }
 
   ReplicaLog& log() { return partition_->log(); }
-  wal::Catalog catalog() { return log().CopyCatalog(); }
+  wal::Catalog catalog() { return CopyCatalog(log()); }
   auto ObjectAt(int number) { return std::next(bucket_.objects.begin(), number); }
 
   metadata::TopicSettings settings_ = Settings();

@@ -106,7 +106,7 @@ TEST_F(TieredReplica, NothingIsCompactedWhileOnlyTheBucketHasOlderRecords) {
   WriteExtents(3);
   settings_.compacts = true;
   Pass(100ms);
-  EXPECT_FALSE(log().PlanCompaction());
+  EXPECT_FALSE(PlanCompaction(log()));
 }
 
 TEST_F(TieredReplica, AfterAClaimAnIdlePartitionShowsWhichHistoryCounts) {
@@ -137,9 +137,9 @@ class CompactedAndUploaded : public TieredReplica {
   void Compact() {
     WriteKeys(6);
     Checkpoint();
-    log().Compact(gate_.permit(), {.map_bytes_max = 1 << 20},
-                  log().PlanCompaction().value_or(wal::CleaningPlan{}),
-                  [](const auto& outcome) { EXPECT_TRUE(outcome); });
+    CompactLog(log(), gate_.permit(), {.map_bytes_max = 1 << 20},
+               PlanCompaction(log()).value_or(wal::CleaningPlan{}),
+               [](const auto& outcome) { EXPECT_TRUE(outcome); });
     Pass(2s);
   }
 };

@@ -88,9 +88,9 @@ class OffsetsPartitionTest : public ReplicaTest {
   }
 
   // Everything that this leader has applied, as another replica's staged install.
-  void Install(Replica& to, const raft::LogStart& start, std::string& manifest) {
+  void Install(ReplicaMachine& to, const raft::LogStart& start, std::string& manifest) {
     std::unique_ptr<raft::InstallSource> source;
-    partition_->OpenInstallSource(start, [&](auto opened) { source = std::move(*opened); });
+    machine_->OpenInstallSource(start, [&](auto opened) { source = std::move(*opened); });
     Run();
     ASSERT_TRUE(source);
     const auto sink = to.OpenInstallSink(start);
@@ -165,7 +165,7 @@ TEST_F(OffsetsPartitionTest, ACommitIsAnsweredAfterMinInsyncReplicasIsLowered) {
   Acknowledge(kSecond, 2);
   ASSERT_FALSE(committed->has_value());
   partition_->log().SetSettings(Settings(2));
-  partition_->OnTimer();
+  machine_->OnTimer();
   scheduler_.RunFor(milliseconds(1));
   EXPECT_EQ(*committed, KafkaError::kNone);
 }
@@ -235,7 +235,7 @@ TEST_F(LargeCheckpoint, EndsWithItsReplica) {
   LeadOffsets();
   ApplyAll(1);
   Capture();
-  partition_->Close();
+  machine_->Close();
   Run();
   EXPECT_EQ(made_.value().error().code, ErrorCode::kShutdown);
 }
@@ -328,10 +328,10 @@ TEST_F(OffsetsPartitionTest, AReadThatAnInstallOvertakesIsRefused) {
     Install(*behind, start, manifest);
     if (overtaken) {
       const auto keep = [&](const ReadResult& got) { read = got.error; };
-      behind->Read({.offset = 0, .bytes_max = 0}, keep);
+      behind->replica().Read({.offset = 0, .bytes_max = 0}, keep);
       EXPECT_EQ(std::exchange(read, {}), KafkaError::kNone) << "a full answer reads no segment";
       // Memory has no batch for a request of 1 byte, so the segments are asked.
-      behind->Read({.offset = 0, .bytes_max = 1}, keep);
+      behind->replica().Read({.offset = 0, .bytes_max = 1}, keep);
     }
     EXPECT_FALSE(read);
     behind->AdoptInstall(start, manifest, [](const Status& adopted) { ASSERT_TRUE(adopted); });

@@ -1,7 +1,7 @@
 // See leftovers.h.
-#include "broker/replicas/leftovers.h"
+#include "broker/replicas/lifecycle/leftovers.h"
 
-#include "broker/partition/replica.h"
+#include "broker/partition/machine/replica_machine.h"
 #include "wal/log/segment/directory.h"
 #include "wal/log/segment/side_by_side.h"
 

@@ -1,6 +1,6 @@
 // What a committed control entry (state/control_entry.h) does to a replica's log.
 //
-// On the worker's loop.
+// On the shard's loop.
 #pragma once
 
 #include "broker/partition/replica_log.h"

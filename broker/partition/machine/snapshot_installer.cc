@@ -1,5 +1,5 @@
 // See snapshot_installer.h.
-#include "broker/partition/snapshot_installer.h"
+#include "broker/partition/machine/snapshot_installer.h"
 
 #include <algorithm>
 #include <utility>
@@ -48,7 +48,8 @@ class Source final : public raft::InstallSource {
 bool HasNewerCatalog(const ReplicaLog& log, const wal::Manifest& installed) {
   if (!log.catalog()) return false;
   const auto catalog = wal::Catalog::Decode(AsBytes(installed.catalog));
-  return log.reads_bucket() && (!catalog || log.catalog()->end_offset() > catalog->end_offset());
+  return log.catalog().serves_reads() &&
+         (!catalog || log.catalog()->end_offset() > catalog->end_offset());
 }
 
 template <class T>

@@ -1,7 +1,7 @@
 // AheadWriter: writes a replica's batches to its segment before they are committed, for the journal
 // to refer to (wal/log/write_ahead.h).
 //
-// On the worker's loop.
+// On the shard's loop.
 #pragma once
 
 #include <utility>

@@ -5,7 +5,7 @@
 //   segments synced → manifest staged, synced → `installed` in the journal, synced → swapped
 //   → a checkpoint's batch puts the partition's manifest and deletes the staged one
 //
-// On the worker's loop.
+// On the shard's loop.
 // 1. A crash before the record leaves the old state and a staged manifest that nothing names; one
 //    behind it finds the manifest that the record names.
 // 2. A staged manifest lies under its own identity: a later install, which may never be recorded,

@@ -1,5 +1,5 @@
 // See fences.h.
-#include "broker/replicas/fences.h"
+#include "broker/replicas/lifecycle/fences.h"
 
 #include "metadata/image/directory_claim.h"
 

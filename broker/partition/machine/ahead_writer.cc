@@ -1,8 +1,9 @@
 // See ahead_writer.h.
-#include "broker/partition/ahead_writer.h"
+#include "broker/partition/machine/ahead_writer.h"
 
 #include <utility>
 
+#include "broker/partition/log_upkeep.h"
 #include "raft/group/journal_log_store.h"
 
 namespace kronika::broker {
@@ -47,7 +48,8 @@ bool AheadWriter::Write(const wal::PayloadRun& run, Done<wal::RunReferences> don
 // If that fails, the next run asks again.
 void AheadWriter::StoreManifest() {
   if (std::exchange(storing_manifest_, true)) return;
-  log_.MakeManifestDurable(
+  MakeManifestDurable(
+      log_,
       [this, owner = log_.watch(),
        stored = log_.local()->ahead().OnLastSegmentStored()](const Status& durable) mutable {
         if (owner.ended()) return;

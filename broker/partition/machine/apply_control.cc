@@ -1,5 +1,5 @@
 // See apply_control.h.
-#include "broker/partition/apply_control.h"
+#include "broker/partition/machine/apply_control.h"
 
 #include <utility>
 
@@ -36,8 +36,8 @@ Status AddExtent(ReplicaLog& log, Bytes body, std::int64_t now_ms) {
   if (extent.span.end_offset > log.local()->end_offset())
     return Fail(ErrorCode::kCorruption,
                 "the entry's uploaded offset range ends beyond the log end offset");
-  wal::Catalog catalog = log.CopyCatalog();
-  if (catalog.Add(extent, now_ms)) log.SetCatalog(std::move(catalog));
+  wal::Catalog catalog = CopyCatalog(log);
+  if (catalog.Add(extent, now_ms)) log.catalog().Set(std::move(catalog));
   return {};
 }
 
@@ -46,7 +46,7 @@ Status AdoptCatalog(ReplicaLog& log, const ControlEntry& control, Term term) {
   KRONIKA_TRY(SkipEmptyLog(log, control.offset));
   log.local()->SetLocalStart(control.offset);
   catalog.Adopt(static_cast<std::int32_t>(term.value));
-  log.ReplaceCatalog(std::move(catalog));
+  log.catalog().Replace(std::move(catalog));
   return {};
 }
 
@@ -56,19 +56,19 @@ Status RepairCatalog(ReplicaLog& log, const ControlEntry& control) {
   if (control.offset > log.local()->end_offset())
     return Fail(ErrorCode::kCorruption,
                 "the entry's tiered storage catalog ends beyond the log end offset");
-  if (!log.reads_bucket()) return {};
-  const wal::Catalog& present = *log.catalog();
+  if (!log.catalog().serves_reads()) return {};
+  const wal::Catalog& present = *log.catalog().get();
   if (repaired.chain != present.chain || control.offset < present.end_offset()) return {};
   repaired.disabled = present.disabled;
   repaired.Trim(present.start_offset);
-  log.ReplaceCatalog(std::move(repaired));
+  log.catalog().Replace(std::move(repaired));
   return {};
 }
 
 void DisableCatalog(ReplicaLog& log) {
-  wal::Catalog catalog = log.CopyCatalog();
+  wal::Catalog catalog = CopyCatalog(log);
   catalog.Disable();
-  log.SetCatalog(std::move(catalog));
+  log.catalog().Set(std::move(catalog));
 }
 
 Result<bool> ApplyMirrorControl(ReplicaLog& log, const ControlEntry& control, bool leads) {

@@ -1,5 +1,5 @@
 // See staged_installs.h.
-#include "broker/partition/staged_installs.h"
+#include "broker/partition/machine/staged_installs.h"
 
 #include <fmt/format.h>
 

@@ -15,21 +15,21 @@
 
 namespace kronika::broker {
 
-class Replica;
+class ReplicaMachine;
 
 class ReplicaTable {
  public:
   struct Entry {
     GroupId group;
-    Replica* replica = nullptr;  // null: not found
+    ReplicaMachine* machine = nullptr;  // null: not found
   };
 
-  void Add(GroupId group, Replica* replica) { by_group_.emplace(group, replica); }
+  void Add(GroupId group, ReplicaMachine* machine) { by_group_.emplace(group, machine); }
   void Remove(GroupId group) {
     by_group_.erase(group);
     ClearCache();
   }
-  Replica* Find(GroupId group) const {
+  ReplicaMachine* Find(GroupId group) const {
     const auto found = by_group_.find(group);
     return found == by_group_.end() ? nullptr : found->second;
   }
@@ -57,7 +57,7 @@ class ReplicaTable {
   auto upper_bound(GroupId group) const { return by_group_.upper_bound(group); }
 
  private:
-  std::map<GroupId, Replica*> by_group_;
+  std::map<GroupId, ReplicaMachine*> by_group_;
   std::unordered_map<Uuid, std::vector<Entry>> by_topic_;  // never iterated
 };
 

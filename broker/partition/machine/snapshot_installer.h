@@ -1,7 +1,7 @@
 // SnapshotInstaller: the snapshots of a partition: a checkpoint of this replica's log as a stream,
 // and a leader's stream as the new log or as the rest of this one.
 //
-// On the worker's loop. It lives until its log has ended.
+// On the shard's loop. It lives until its log has ended.
 // 1. The old log is closed before its folder is touched.
 // 2. A swap that a crash cut short is repeated before the log opens (SAFETY A8).
 // 3. A staged folder stays, for the next install to resume, until appends have made it obsolete,
@@ -13,8 +13,8 @@
 #include <optional>
 #include <string_view>
 
+#include "broker/partition/machine/staged_installs.h"
 #include "broker/partition/replica_log.h"
-#include "broker/partition/staged_installs.h"
 #include "wal/log/snapshot/install.h"
 
 namespace kronika::broker {

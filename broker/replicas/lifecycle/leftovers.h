@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "broker/disks/routed_files.h"
-#include "broker/replicas/fences.h"
-#include "broker/replicas/replica_table.h"
+#include "broker/replicas/lifecycle/fences.h"
+#include "broker/replicas/lifecycle/replica_table.h"
 #include "broker/replicas/start/start_plan.h"
 #include "raft/group_manager.h"
 
