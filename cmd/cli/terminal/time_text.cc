@@ -1,9 +1,12 @@
 // Reading times; see time_text.h.
 #include "cmd/cli/terminal/time_text.h"
 
+#include <fmt/format.h>
+#include <re2/re2.h>
+
 #include <charconv>
 #include <chrono>
-#include <optional>
+#include <sstream>
 
 namespace kronika::cmd {
 namespace {
@@ -19,30 +22,12 @@ class Scanner {
     text_.remove_prefix(1);
     return true;
   }
-  void Expect(char wanted) { ok_ = Skip(wanted); }
-  // Exactly `digits` of them.
-  int Number(std::size_t digits) {
-    std::size_t count = 0;
-    while (count < text_.size() && count < digits && IsDigit(text_[count])) ++count;
-    if (count != digits) ok_ = false;
-    return ok_ ? static_cast<int>(Take(count)) : 0;
-  }
   // At least one digit and at most nine.
   std::int64_t AnyNumber() {
     std::size_t count = 0;
     while (count < text_.size() && count < 10 && IsDigit(text_[count])) ++count;
     if (count == 0 || count > 9) ok_ = false;
     return ok_ ? Take(count) : 0;
-  }
-  // Up to nine digits behind a point, as milliseconds.
-  std::int64_t Fraction() {
-    std::int64_t milliseconds = 0;
-    std::int64_t scale = 100;
-    if (text_.empty() || !IsDigit(text_.front())) ok_ = false;
-    for (; ok_ && !text_.empty() && IsDigit(text_.front()); text_.remove_prefix(1), scale /= 10) {
-      milliseconds += scale * (text_.front() - '0');
-    }
-    return milliseconds;
   }
   char Letter() {
     if (!ok_ || text_.empty()) {
@@ -72,31 +57,6 @@ constexpr std::int64_t kMinute = 60 * kSecond;
 constexpr std::int64_t kHour = 60 * kMinute;
 constexpr std::int64_t kDay = 24 * kHour;
 
-std::optional<std::int64_t> TimeOfDay(Scanner& in) {
-  const int hour = in.Number(2);
-  in.Expect(':');
-  const int minute = in.Number(2);
-  std::int64_t rest = 0;
-  int second = 0;
-  if (in.Skip(':')) {
-    second = in.Number(2);
-    if (in.Skip('.')) rest = in.Fraction();
-  }
-  if (!in.ok() || hour > 23 || minute > 59 || second > 60) return std::nullopt;
-  return hour * kHour + minute * kMinute + second * kSecond + rest;
-}
-
-std::optional<std::int64_t> Zone(Scanner& in) {
-  if (in.Skip('Z') || in.done()) return 0;
-  const bool west = in.Skip('-');
-  if (!west) in.Expect('+');
-  const int hour = in.Number(2);
-  in.Skip(':');
-  const int minute = in.Number(2);
-  if (!in.ok() || hour > 18 || minute > 59) return std::nullopt;
-  return (west ? -1 : 1) * (hour * kHour + minute * kMinute);
-}
-
 std::int64_t UnitOf(char letter, bool in_time) {
   switch (letter) {
     case 'D':
@@ -123,25 +83,20 @@ std::int64_t UnitOf(char letter, bool in_time) {
 }  // namespace
 
 Result<std::int64_t> ParseDateTime(std::string_view text) {
-  Scanner in(text);
-  const std::chrono::year year{in.Number(4)};
-  in.Expect('-');
-  const std::chrono::month month{static_cast<unsigned>(in.Number(2))};
-  in.Expect('-');
-  const std::chrono::day day{static_cast<unsigned>(in.Number(2))};
-  const std::chrono::year_month_day date{year, month, day};
-  std::optional<std::int64_t> time = 0;
-  std::optional<std::int64_t> zone = 0;
-  if (in.Skip('T') || in.Skip(' ')) {
-    time = TimeOfDay(in);
-    if (time) zone = Zone(in);
-  }
-  if (!in.done() || !date.ok() || !time || !zone) {
-    return Fail(ErrorCode::kInvalidArgument,
-                "'" + std::string(text) + "' is not a time like 2026-11-21T17:05:00Z");
-  }
-  const std::chrono::sys_days days{date};
-  return days.time_since_epoch().count() * kDay + *time - *zone;
+  // The pattern settles the form, since parse() alone would take 26-11-21 for the year 26.
+  const RE2 form(R"((\d{4}-\d\d-\d\d)(?:[T ](\d\d:[0-5]\d)(?::(\d\d)(?:\.(\d+))?)?)"
+                 R"((?:Z|([+-](?:0\d|1[0-8])):?([0-5]\d))?)?)");
+  std::string date, clock, seconds, fraction, zone_hours, zone_minutes;
+  const bool has_form = RE2::FullMatch(std::string(text), form, &date, &clock, &seconds, &fraction,
+                                       &zone_hours, &zone_minutes);
+  std::istringstream in(fmt::format("{} {}:{:0>2}.{:0<3.3} {:0>2}{:0>2}", date,
+                                    clock.empty() ? "00:00" : clock, seconds, fraction, zone_hours,
+                                    zone_minutes));
+  std::chrono::sys_time<std::chrono::milliseconds> time;
+  if (has_form && in >> std::chrono::parse("%F %T %z", time))
+    return time.time_since_epoch().count();
+  return Fail(ErrorCode::kInvalidArgument,
+              "'" + std::string(text) + "' is not a time like 2026-11-21T17:05:00Z");
 }
 
 Result<std::int64_t> ParseDuration(std::string_view text) {
