@@ -4,8 +4,12 @@
 #include <algorithm>
 #include <boost/beast/http/buffer_body.hpp>
 #include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
+#include <boost/beast/http/write.hpp>
 #include <cctype>
 #include <optional>
+#include <sstream>
+#include <stdexcept>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -106,6 +110,21 @@ class ResponseReader {
 };
 
 }  // namespace
+
+Result<std::string> SerializeHttpRequest(const HttpRequestParts& parts) try {
+  http::request<http::string_body> request;
+  request.method_string(parts.method);
+  request.target(parts.target);
+  for (const auto& [name, value] : parts.headers) {
+    if (!value.empty()) request.set(name, value);
+  }
+  request.keep_alive(false);
+  request.content_length(parts.body.size());
+  request.body() = parts.body;
+  return (std::ostringstream() << request).str();
+} catch (const std::length_error&) {
+  return Fail(ErrorCode::kInvalidArgument, "an HTTP header, such as the login, exceeds 64 KiB");
+}
 
 Result<HttpResponse> ReadHttpResponse(const ReadSome& read, std::size_t body_bytes_max) {
   return ResponseReader(body_bytes_max).Run(read);

@@ -1,5 +1,5 @@
-// Reads one HTTP/1.x response (RFC 9112) with Beast's parser, for the commands that speak HTTP over
-// a Socket: those of the admin port, and `kronika kubernetes`.
+// Writes one HTTP/1.1 request and reads its response (RFC 9112) with Beast, for the commands that
+// speak HTTP over a Socket: those of the admin port, and `kronika kubernetes`.
 //
 // Any thread; blocks. A body grows as its bytes arrive, whatever length was announced.
 #pragma once
@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "base/buffer.h"
 #include "base/result.h"
@@ -16,6 +17,16 @@
 namespace kronika::client {
 
 class Socket;
+
+struct HttpRequestParts {
+  std::string_view method;
+  std::string_view target;
+  std::map<std::string, std::string> headers;  // those with an empty value are left out
+  std::string_view body;
+};
+
+// Adds Content-Length and `Connection: close`. kInvalidArgument: a header exceeds 64 KiB.
+Result<std::string> SerializeHttpRequest(const HttpRequestParts& parts);
 
 struct HttpResponse {
   int status = 0;

@@ -55,14 +55,17 @@ Error ExplainReadFailure(Error error, const HostPort& admin, const client::Secur
 // HTTP/1.1, so that a proxy that does not know the length can send chunks.
 Result<client::HttpResponse> Exchange(const AdminTarget& to, std::string_view request,
                                       std::string_view authorization, std::string_view body) {
+  const std::size_t blank = request.find(' ');
+  const client::HttpRequestParts parts{
+      .method = request.substr(0, blank),
+      .target = request.substr(blank + 1),
+      .headers = {{"Host", to.address.Describe()},
+                  {"Accept", std::string(broker::admin::kAcceptJson)},
+                  {"Authorization", std::string(authorization)}},
+      .body = body};
+  KRONIKA_ASSIGN(const auto bytes, client::SerializeHttpRequest(parts));
   KRONIKA_ASSIGN(auto socket, Connect(to));
-  const std::string login =
-      authorization.empty() ? "" : fmt::format("Authorization: {}\r\n", authorization);
-  const std::string head = fmt::format(
-      "{} HTTP/1.1\r\nHost: {}\r\nAccept: {}\r\nConnection: close\r\n{}"
-      "Content-Length: {}\r\n\r\n",
-      request, to.address.Describe(), broker::admin::kAcceptJson, login, body.size());
-  KRONIKA_TRY(socket.Write({Slice::CopyOf(head + std::string(body))}, to.deadline));
+  KRONIKA_TRY(socket.Write({Slice::CopyOf(bytes)}, to.deadline));
   auto response = client::ReadHttpResponse(socket, to.deadline, kBodyBytesMax);
   if (response) return response;
   return std::unexpected(ExplainReadFailure(response.error(), to.address, to.security));

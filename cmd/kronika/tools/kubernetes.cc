@@ -36,12 +36,16 @@ Result<std::string> MakeApiRequest(const HostPort& server, const std::string& me
                                    const std::string& path) {
   KRONIKA_ASSIGN(const auto token, ReadTextFile(kAccountToken));
   KRONIKA_ASSIGN(const auto body, method == "GET" ? Result<std::string>() : ReadStandardInput());
-  return fmt::format(
-      "{} {} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\nUser-Agent: kronika\r\n"
-      "Authorization: Bearer {}\r\nAccept: application/json\r\n"
-      "Content-Type: application/{}\r\nContent-Length: {}\r\n\r\n{}",
-      method, path, server.Describe(), token.substr(0, token.find('\n')),
-      method == "PATCH" ? "merge-patch+json" : "json", body.size(), body);
+  return client::SerializeHttpRequest(
+      {.method = method,
+       .target = path,
+       .headers = {{"Host", server.Describe()},
+                   {"User-Agent", "kronika"},
+                   {"Authorization", "Bearer " + token.substr(0, token.find('\n'))},
+                   {"Accept", "application/json"},
+                   {"Content-Type",
+                    method == "PATCH" ? "application/merge-patch+json" : "application/json"}},
+       .body = body});
 }
 
 std::string DescribeHttpStatus(const client::HttpResponse& response) {

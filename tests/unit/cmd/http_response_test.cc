@@ -94,5 +94,17 @@ TEST(HttpResponse, BoundsEveryPart) {
     EXPECT_EQ(FailureOf(Receive(text)), ErrorCode::kCorruption) << text.substr(0, 60);
 }
 
+TEST(HttpRequest, HasItsLengthAndNoEmptyHeader) {
+  HttpRequestParts parts{.method = "POST",
+                         .target = "/v1/a?b=c",
+                         .headers = {{"Host", "h:1"}, {"Authorization", ""}},
+                         .body = "text"};
+  EXPECT_EQ(SerializeHttpRequest(parts).value(),
+            "POST /v1/a?b=c HTTP/1.1\r\nHost: h:1\r\nConnection: close\r\n"
+            "Content-Length: 4\r\n\r\ntext");
+  parts.headers["Authorization"].assign(70'000, 'x');
+  EXPECT_EQ(SerializeHttpRequest(parts).error().code, ErrorCode::kInvalidArgument);
+}
+
 }  // namespace
 }  // namespace kronika::client::http_response_test
