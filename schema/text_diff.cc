@@ -1,4 +1,5 @@
 // See text_diff.h. Source: Myers, "An O(ND) Difference Algorithm and Its Variations", section 3.
+// Not dtl: Debian 12's release of it compiles with neither GCC 16 nor clang 22.
 #include "schema/text_diff.h"
 
 #include <algorithm>
