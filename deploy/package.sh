@@ -108,7 +108,7 @@ install_into() {
 
 make_tarball() {
   local name="kronika-$version"
-  install_into "$stage/$name" "$glibc" libcurl.so.4 libgssapi_krb5.so.2
+  install_into "$stage/$name" "$glibc" libcurl.so.4 libgssapi_krb5.so.2 libzookeeper_st.so.2
   install -m 644 "$parts/kronika.service" "$stage/$name/share/kronika/"
   tar -C "$stage" --owner=0 --group=0 --sort=name -czf "$stage/$name-linux-$machine.tar.gz" "$name"
 }

@@ -20,7 +20,7 @@ build_needs="
   libgrpc++-dev libabsl-dev libprotobuf-dev libprotoc-dev protobuf-compiler=protoc protobuf-compiler-grpc
   librocksdb-dev liburing-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libcli11-dev nlohmann-json3-dev
   libisal-dev libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libssl-dev libjose-dev libjansson-dev libre2-dev libjemalloc-dev
-  libcurl4-openssl-dev libpugixml-dev libvalijson-dev libutfcpp-dev libkrb5-dev ca-certificates
+  libcurl4-openssl-dev libpugixml-dev libvalijson-dev libutfcpp-dev libkrb5-dev libzookeeper-st-dev ca-certificates
 "
 test_needs="
   libgtest-dev librapidcheck-dev libbenchmark-dev librdkafka-dev

@@ -31,8 +31,11 @@ kronika_sources(kronika_commands
 kronika_sources(kronika_commands security/acl_explain.cc security/user_group.cc)
 kronika_sources(kronika_commands
   image/access.cc image/earlier_volume.cc image/entrypoint.cc image/jaas_file.cc image/layout.cc image/settings.cc image/stores.cc image/translation.cc
-  image/volume.cc image/initial_topics.cc image/voter_advice.cc image/zookeeper_claim.cc image/zookeeper_session.cc
+  image/volume.cc image/initial_topics.cc image/voter_advice.cc image/zookeeper_claim.cc
   image/dedicated_controllers.cc image/derived_voters.cc image/start_log.cc)
+# Only the headers are needed: the library is loaded on first use. They declare global names such as Id and Stat.
+find_path(ZOOKEEPER_INCLUDE_DIR zookeeper/zookeeper.h REQUIRED)
+kronika_sources(kronika_commands UNIT zookeeper image/zookeeper_session.cc)
 kronika_sources(kronika_commands
   mirror/cutover.cc mirror/doubtful_transactions.cc
   mirror/invocation.cc mirror/link_commands.cc mirror/mirror_admin.cc mirror/mirror_commands.cc mirror/report_view.cc

@@ -69,6 +69,7 @@ HEAVY = {
                                                      "base/objects/http_client.cc")),
     "MIT Kerberos": (r"gssapi/|krb5/|base/crypto/gss_library", ("base/crypto/gss_library.h", "base/crypto/gss_library.cc",
                                                                 "base/crypto/kerberos.cc")),
+    "ZooKeeper": (r"zookeeper/", ("cmd/kronika/image/zookeeper_session.cc",)),
     "pugixml": (r"pugi", ("base/objects/s3_documents.cc",)),
     "Valijson": (r"valijson/|schema/json/valijson_adapter", ("schema/json/valijson_adapter.h",
                                                                  "schema/json/payload_validator.cc")),

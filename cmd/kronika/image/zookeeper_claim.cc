@@ -111,6 +111,7 @@ Status ZooKeeperClaim::Acquire() {
 Status ZooKeeperClaim::KeepWhileRunning() {
   constexpr Milliseconds kStopTimeout{30'000};
   const pid_t broker = getpid(), child = fork();
+  if (child > 0 && session_) session_->Detach();
   if (child != 0) return child > 0 ? Status() : FileFailure("fork");
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   has_cluster_ = true;

@@ -1,141 +1,145 @@
 // See zookeeper_session.h.
 #include "cmd/kronika/image/zookeeper_session.h"
 
+#include <dlfcn.h>
 #include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
+#include <zookeeper/zookeeper.h>
 
 #include <algorithm>
-#include <array>
+#include <tuple>
 
-#include "base/bytes.h"
+#include "base/net/host_addresses.h"
+#include "base/net/host_port.h"
 #include "config/parts.h"
 
 namespace kronika::cmd::container {
 namespace {
 
 constexpr client::Milliseconds kConnectTimeout{1'000}, kResponseTimeout{5'000};
-constexpr std::int32_t kSessionTimeoutMs = 6'000;
-constexpr std::uint32_t kResponseBytesMax = 1 << 20;  // ZooKeeper's own limit
-constexpr std::int32_t kOpCreate = 1, kOpGetData = 4, kOpGetChildren = 8;
-constexpr std::int32_t kNoNode = -101, kNodeExists = -110;
-constexpr std::int32_t kAllPermissions = 31;
-constexpr std::string_view kNoWatch{"\0", 1};
+constexpr int kSessionTimeoutMs = 6'000;
 
-template <std::integral T>
-std::string JuteNumber(T value) {
-  std::array<std::byte, sizeof(T)> bytes{};
-  StoreBe(bytes.data(), value);
-  return std::string(AsText(bytes));
+void* ZooKeeperLibrary() {
+  static void* const kLibrary = ::dlopen("libzookeeper_st.so.2", RTLD_NOW | RTLD_LOCAL);
+  return kLibrary;
 }
 
-std::string JuteText(std::string_view text) {
-  return JuteNumber(static_cast<std::int32_t>(text.size())).append(text);
-}
+#define KRONIKA_ZOO(name) (*reinterpret_cast<decltype(&(name))>(::dlsym(ZooKeeperLibrary(), #name)))
 
-// LeReader checks the bounds; the numbers are big-endian.
-std::int32_t TakeJuteNumber(LeReader& reader) {
-  return std::byteswap(reader.Int<std::int32_t>());
-}
+// Filled by the library's callbacks.
+struct ZooKeeperReply {
+  std::optional<int> code;
+  std::vector<std::string> texts;
+};
 
-// A length of -1 stands for null.
-std::string TakeJuteText(LeReader& reader) {
-  const auto size = static_cast<std::size_t>(std::max(0, TakeJuteNumber(reader)));
-  return std::string(AsText(reader.Take(size)));
-}
-
-std::unexpected<Error> MalformedZooKeeperResponse() {
-  return Fail(ErrorCode::kIo, "the response is not in ZooKeeper's protocol");
+ZooKeeperReply& CompleteReply(const void* context, int code) {
+  auto& reply = *static_cast<ZooKeeperReply*>(const_cast<void*>(context));
+  reply.code = code;
+  return reply;
 }
 
 }  // namespace
 
+struct ZooKeeperSession::Connection {
+  // Drives the library until the call that returned `code` has its reply.
+  Status Await(int code, std::string_view what, int tolerated) {
+    const int read = KRONIKA_ZOO(ZOOKEEPER_READ), write = KRONIKA_ZOO(ZOOKEEPER_WRITE);
+    const client::Moment deadline = client::Now() + kResponseTimeout;
+    reply = {};
+    // A request is already sent. Asked first, the library would blame our pause on the server.
+    for (bool ask = socket < 0; (code == ZOK || code == ZNOTHING) && !reply.code; ask = true) {
+      int interest = 0;
+      timeval unused{};
+      if (ask) code = KRONIKA_ZOO(zookeeper_interest)(handle.get(), &socket, &interest, &unused);
+      if (code != ZOK) break;
+      const bool writes = (interest & write) != 0;
+      pollfd wait{.fd = socket, .events = static_cast<short>(writes ? POLLOUT : POLLIN)};
+      const auto timeout = writes ? kConnectTimeout : client::Left(deadline);
+      code = ::poll(&wait, 1, static_cast<int>(timeout.count())) == 0
+                 ? ZOPERATIONTIMEOUT
+                 : KRONIKA_ZOO(zookeeper_process)(handle.get(), writes ? write : read);
+    }
+    code = reply.code.value_or(code);
+    if (code == ZOK || code == tolerated) return {};
+    return Fail(ErrorCode::kUnavailable, fmt::format("{}: {}", what, KRONIKA_ZOO(zerror)(code)));
+  }
+
+  int socket = -1;
+  ZooKeeperReply reply;  // outlives the handle, whose end completes an unanswered request
+  std::unique_ptr<zhandle_t, int (*)(zhandle_t*)> handle{nullptr, KRONIKA_ZOO(zookeeper_close)};
+};
+
 Result<ZooKeeperSession> ZooKeeperSession::Open(std::string_view servers) {
-  Error last{ErrorCode::kUnavailable, "no server is listed"};
+  if (ZooKeeperLibrary() == nullptr)
+    return Fail(ErrorCode::kUnavailable, "its library is missing; install libzookeeper-st2");
+  const auto on_event = [](zhandle_t* /*handle*/, int /*type*/, int state, const char* /*path*/,
+                           void* context) {
+    if (state == KRONIKA_ZOO(ZOO_CONNECTED_STATE)) CompleteReply(context, ZOK);
+  };
+  std::string why = "no server is listed";
   for (const std::string_view server : config::PartsOf(servers)) {
     const bool has_port = server.contains(':') && !server.ends_with(']');
-    const auto address = HostPort::Parse(fmt::format("{}{}", server, has_port ? "" : ":2181"));
-    ZooKeeperSession session;
-    const Status connected = address ? session.Connect(*address) : std::unexpected(address.error());
-    if (connected) return session;
-    last = {ErrorCode::kUnavailable, fmt::format("{}: {}", server, connected.error().text)};
+    const auto named = HostPort::Parse(fmt::format("{}{}", server, has_port ? "" : ":2181"));
+    why = fmt::format("{}: {}", server, named ? "the host name is unknown" : named.error().text);
+    if (!named) continue;
+    for (const std::string& address : AddressesOf(named->host)) {
+      const auto made = std::make_shared<Connection>();
+      made->handle.reset(KRONIKA_ZOO(zookeeper_init2)(
+          fmt::format("{}:{}", address, named->port).c_str(), on_event, kSessionTimeoutMs, nullptr,
+          &made->reply, 0, [](const char* /*log_line*/) {}));
+      const Status granted = made->Await(made->handle ? ZOK : ZSYSTEMERROR, server, ZOK);
+      if (granted) return ZooKeeperSession(made);
+      why = granted.error().text + "; it is down or still starting, or needs TLS or a login";
+    }
   }
-  return std::unexpected(std::move(last));
+  return Fail(ErrorCode::kUnavailable, why);
 }
 
-Status ZooKeeperSession::Connect(const HostPort& server) {
-  KRONIKA_ASSIGN(socket_, client::Socket::Connect(server, client::Now() + kConnectTimeout));
-  // Protocol version, last transaction seen, timeout, and the id and password of a new session.
-  const std::string request = JuteNumber(0) + JuteNumber<std::int64_t>(0) +
-                              JuteNumber(kSessionTimeoutMs) + JuteNumber<std::int64_t>(0) +
-                              JuteText(std::string(16, '\0'));
-  const auto response = Exchange(request);
-  if (!response)
-    return Fail(ErrorCode::kUnavailable,
-                "it grants no session; it is still starting, or needs TLS or a login");
-  LeReader reader(AsBytes(*response));
-  const std::int32_t version = TakeJuteNumber(reader);
-  timeout_ = client::Milliseconds(TakeJuteNumber(reader));
-  if (version != 0 || timeout_.count() <= 0) return MalformedZooKeeperResponse();
-  return {};
+Status ZooKeeperSession::Create(const std::string& path, std::string_view data, ZnodeKind kind) {
+  const auto done = [](int code, const char* /*path*/, const void* context) {
+    CompleteReply(context, code);
+  };
+  const int sent = KRONIKA_ZOO(zoo_acreate)(
+      connection_->handle.get(), path.c_str(), data.data(), static_cast<int>(data.size()),
+      &KRONIKA_ZOO(ZOO_OPEN_ACL_UNSAFE), static_cast<int>(kind), done, &connection_->reply);
+  return connection_->Await(sent, path, ZNODEEXISTS);
 }
 
-Result<std::string> ZooKeeperSession::Exchange(std::string_view request) {
-  const client::Moment deadline = client::Now() + kResponseTimeout;
-  KRONIKA_TRY(socket_.Write({Slice::CopyOf(JuteText(request))}, deadline));
-  std::array<std::byte, sizeof(std::uint32_t)> prefix{};
-  KRONIKA_TRY(socket_.Read(prefix, deadline));
-  const auto size = LoadBe<std::uint32_t>(prefix.data());
-  if (size > kResponseBytesMax) return MalformedZooKeeperResponse();
-  std::string response(size, '\0');
-  KRONIKA_TRY(socket_.Read(std::as_writable_bytes(std::span(response)), deadline));
-  return response;
+Result<std::optional<std::string>> ZooKeeperSession::GetData(const std::string& path) {
+  const auto done = [](int code, const char* data, int size, const Stat* /*stat*/,
+                       const void* context) {
+    ZooKeeperReply& reply = CompleteReply(context, code);
+    if (code == ZOK) reply.texts.emplace_back(data, data + std::max(size, 0));
+  };
+  ZooKeeperReply& reply = connection_->reply;
+  const int sent = KRONIKA_ZOO(zoo_aget)(connection_->handle.get(), path.c_str(), 0, done, &reply);
+  KRONIKA_TRY(connection_->Await(sent, path, ZNONODE));
+  if (reply.texts.empty()) return std::nullopt;
+  return std::move(reply.texts.front());
 }
 
-Result<std::optional<std::string>> ZooKeeperSession::Call(std::int32_t opcode,
-                                                          std::string_view path,
-                                                          std::string_view rest,
-                                                          std::int32_t tolerated) {
-  const auto xid = static_cast<std::int32_t>(++xid_ & INT32_MAX);  // negative ones are reserved
-  KRONIKA_ASSIGN(const auto response,
-                 Exchange(JuteNumber(xid) + JuteNumber(opcode) + JuteText(path).append(rest)));
-  LeReader reader(AsBytes(response));
-  const std::int32_t answered = TakeJuteNumber(reader);
-  reader.Take(sizeof(std::int64_t));  // the last transaction
-  const std::int32_t error = TakeJuteNumber(reader);
-  if (!reader.ok() || answered != xid) return MalformedZooKeeperResponse();
-  if (error == tolerated) return std::nullopt;
-  if (error != 0)
-    return Fail(ErrorCode::kUnavailable,
-                fmt::format("it refuses access to {} with error {}", path, error));
-  return response.substr(response.size() - reader.left());
+Result<std::vector<std::string>> ZooKeeperSession::GetChildren(const std::string& path) {
+  const auto done = [](int code, const String_vector* names, const void* context) {
+    ZooKeeperReply& reply = CompleteReply(context, code);
+    if (code == ZOK) reply.texts.assign(names->data, names->data + names->count);
+  };
+  ZooKeeperReply& reply = connection_->reply;
+  const int sent =
+      KRONIKA_ZOO(zoo_aget_children)(connection_->handle.get(), path.c_str(), 0, done, &reply);
+  KRONIKA_TRY(connection_->Await(sent, path, ZNONODE));
+  return std::move(reply.texts);
 }
 
-Status ZooKeeperSession::Create(std::string_view path, std::string_view data, ZnodeKind kind) {
-  const std::string open_acl =
-      JuteNumber(1) + JuteNumber(kAllPermissions) + JuteText("world") + JuteText("anyone");
-  KRONIKA_TRY(Call(kOpCreate, path,
-                   JuteText(data) + open_acl + JuteNumber(static_cast<std::int32_t>(kind)),
-                   kNodeExists));
-  return {};
+client::Milliseconds ZooKeeperSession::timeout() const {
+  return client::Milliseconds(KRONIKA_ZOO(zoo_recv_timeout)(connection_->handle.get()));
 }
 
-Result<std::optional<std::string>> ZooKeeperSession::GetData(std::string_view path) {
-  KRONIKA_ASSIGN(const auto body, Call(kOpGetData, path, kNoWatch, kNoNode));
-  if (!body) return std::nullopt;
-  LeReader reader(AsBytes(*body));
-  std::string data = TakeJuteText(reader);
-  if (!reader.ok()) return MalformedZooKeeperResponse();
-  return data;
+void ZooKeeperSession::Detach() {
+  ::close(connection_->socket);
+  std::ignore = connection_->handle.release();
 }
 
-Result<std::vector<std::string>> ZooKeeperSession::GetChildren(std::string_view path) {
-  KRONIKA_ASSIGN(const auto body, Call(kOpGetChildren, path, kNoWatch, kNoNode));
-  std::vector<std::string> names;
-  if (!body) return names;
-  LeReader reader(AsBytes(*body));
-  for (std::int32_t left = TakeJuteNumber(reader); left > 0 && reader.ok(); --left)
-    names.push_back(TakeJuteText(reader));
-  if (!reader.ok()) return MalformedZooKeeperResponse();
-  return names;
-}
+#undef KRONIKA_ZOO
 
 }  // namespace kronika::cmd::container

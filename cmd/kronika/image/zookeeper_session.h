@@ -1,17 +1,19 @@
-// A session with ZooKeeper, with the three requests that zookeeper_claim.h needs.
+// A session with ZooKeeper, with the three requests that zookeeper_claim.h needs. It is ZooKeeper's
+// single-threaded C library, loaded on first use.
 //
-// One thread; blocks. There is no TLS, no login and no ping: the session lasts while the caller
-// keeps sending requests. After an error it is only to be dropped.
-// Source: zookeeper.jute of Apache ZooKeeper; these requests are unchanged since 3.4.
+// One thread; blocks. There is no TLS and no login: the session lasts while the caller keeps
+// sending requests. After an error it is only to be dropped.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "client/net/socket.h"
+#include "base/result.h"
+#include "client/net/clock.h"
 
 namespace kronika::cmd::container {
 
@@ -23,24 +25,21 @@ class ZooKeeperSession {
   static Result<ZooKeeperSession> Open(std::string_view servers);
 
   // Succeeds also if the node exists, which then keeps its data.
-  Status Create(std::string_view path, std::string_view data, ZnodeKind kind);
+  Status Create(const std::string& path, std::string_view data, ZnodeKind kind);
   // None if the node does not exist.
-  Result<std::optional<std::string>> GetData(std::string_view path);
+  Result<std::optional<std::string>> GetData(const std::string& path);
   // Empty if the node does not exist.
-  Result<std::vector<std::string>> GetChildren(std::string_view path);
+  Result<std::vector<std::string>> GetChildren(const std::string& path);
   // As the server has set it.
-  client::Milliseconds timeout() const { return timeout_; }
+  client::Milliseconds timeout() const;
+  // After a fork: leaves the session to the other process. Otherwise its end here would end it.
+  void Detach();
 
  private:
-  Status Connect(const HostPort& server);
-  Result<std::string> Exchange(std::string_view request);
-  // The response's body; none if the server answers with the error `tolerated`.
-  Result<std::optional<std::string>> Call(std::int32_t opcode, std::string_view path,
-                                          std::string_view rest, std::int32_t tolerated);
+  struct Connection;
+  explicit ZooKeeperSession(std::shared_ptr<Connection> open) : connection_(std::move(open)) {}
 
-  client::Socket socket_;
-  client::Milliseconds timeout_{};
-  std::uint32_t xid_ = 0;
+  std::shared_ptr<Connection> connection_;
 };
 
 }  // namespace kronika::cmd::container

@@ -66,7 +66,7 @@ class Package(unittest.TestCase):
         (unpacked,) = self.folder.iterdir()
         self.assertLessEqual(foreign_libraries(unpacked), GLIBC)
         libraries = unpacked / "lib" / "kronika"
-        self.assertTrue((libraries / "libgssapi_krb5.so.2").exists())
+        self.assertLessEqual({"libgssapi_krb5.so.2", "libzookeeper_st.so.2"}, {each.name for each in libraries.iterdir()})
         behind_curl = re.findall(r"((\S+)\.so\S*) => ", run(["ldd", libraries / "libcurl.so.4"]).stdout)
         self.assertLessEqual({name for file, name in behind_curl if not (libraries / file).exists()}, GLIBC)
         link = self.folder / "kronika"
