@@ -12,7 +12,7 @@ kronika_sources(kronika_base
 # Certificates and TLS contexts.
 kronika_sources(kronika_base UNIT tls_and_s3
   crypto/certificate.cc crypto/principal_rules.cc crypto/tls_context.cc crypto/tls_records.cc text/regex_replace.cc
-  text/claim_path.cc)
+  text/claim_path.cc text/amounts.cc text/time_text.cc)
 
 # Kerberos. Only the headers are needed: the library is loaded when GSSAPI is used.
 pkg_check_modules(GSSAPI REQUIRED mit-krb5-gssapi)

@@ -1,6 +1,5 @@
 # The daemon, and what all commands share.
-kronika_library(kronika_cmd DEPS kronika_services kronika_rocks_kv kronika_spdlog_log)
-target_link_libraries(kronika_services PUBLIC kronika_cmd)  # for the five headers of cli/ that they still include
+kronika_library(kronika_cmd DEPS kronika_services kronika_rocks_kv kronika_spdlog_log kronika_version)
 # The other commands, and Kafka's tools.
 kronika_library(kronika_commands DEPS kronika_cmd)
 

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "cmd/cli/client_properties.h"
 #include "config/parts.h"
+#include "services/host/client_properties.h"
 
 namespace kronika::cmd {
 
@@ -53,8 +53,8 @@ std::vector<Option> WithClientOptions(std::vector<Option> more) {
 Result<client::Security> ReadSecurity(const Arguments& arguments) {
   const std::string& path = arguments.Text(kCommandConfigOption.name);
   if (path.empty()) return client::Security{};
-  KRONIKA_ASSIGN(auto properties, ReadClientProperties(path));
-  auto security = TakeSecurity(properties);
+  KRONIKA_ASSIGN(auto properties, host::ReadClientProperties(path));
+  auto security = host::TakeSecurity(properties);
   if (!security) security.error().where = path;
   return security;
 }
@@ -106,34 +106,10 @@ Result<std::pair<std::string, std::string>> SplitPair(std::string_view text, cha
   return std::pair(std::string(text.substr(0, at)), std::string(text.substr(at + 1)));
 }
 
-Result<std::vector<std::int32_t>> ParseNumbers(std::string_view text) {
-  std::vector<std::int32_t> out;
-  for (std::string_view rest = text;;) {
-    const std::string_view word = rest.substr(0, rest.find(','));
-    const auto number = ParseWhole<std::int32_t>(word);
-    if (!number || *number < 0) {
-      return Fail(ErrorCode::kInvalidArgument,
-                  "'" + std::string(text) + "' is not a list of numbers like 1,2,4");
-    }
-    out.push_back(*number);
-    if (word.size() == rest.size()) return out;
-    rest.remove_prefix(word.size() + 1);
-  }
-}
-
 Result<std::vector<TopicChoice>> ReadChoices(const Arguments& arguments, std::string_view name) {
   std::vector<TopicChoice> out;
   for (const std::string_view text : arguments.List(name)) {
-    const auto colon = text.find(':');
-    auto& choice = out.emplace_back(TopicChoice{std::string(text.substr(0, colon)), {}});
-    Result<std::vector<std::int32_t>> partitions;
-    if (colon != std::string_view::npos) partitions = ParseNumbers(text.substr(colon + 1));
-    if (choice.topic.empty() || !partitions) {
-      return Fail(ErrorCode::kInvalidArgument,
-                  "'" + std::string(text) + "' is not TOPIC or TOPIC:PARTITION,...",
-                  std::string(name));
-    }
-    choice.partitions = std::move(*partitions);
+    KRONIKA_ASSIGN(out.emplace_back(), client::ParseTopicChoice(text, name));
   }
   return out;
 }

@@ -12,6 +12,7 @@
 #include "base/text/parse_number.h"
 #include "base/text/split.h"
 #include "client/net/cluster.h"
+#include "client/topic_choice.h"
 #include "cmd/cli/command.h"
 #include "cmd/cli/terminal/output.h"
 #include "wal/record_batch.h"
@@ -50,18 +51,8 @@ Result<wal::Codec> ReadCodec(const Arguments& arguments, std::string_view name);
 // "KEY=VALUE", or with another separator. kInvalidArgument without one.
 Result<std::pair<std::string, std::string>> SplitPair(std::string_view text, char separator);
 
-// "1,2,4": numbers from 0 on, at least one.
-Result<std::vector<std::int32_t>> ParseNumbers(std::string_view text);
-
-// "TOPIC" or "TOPIC:0,2"; without numbers all partitions.
-struct TopicChoice {
-  std::string topic;
-  std::vector<std::int32_t> partitions;
-
-  bool Includes(std::int32_t partition) const {
-    return partitions.empty() || std::ranges::contains(partitions, partition);
-  }
-};
+using client::ParseNumbers;
+using client::TopicChoice;
 // All that were given for `name`.
 Result<std::vector<TopicChoice>> ReadChoices(const Arguments& arguments, std::string_view name);
 

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "cmd/cli/client_arguments.h"
-#include "cmd/cli/client_properties.h"
 #include "cmd/cli/profiles.h"
+#include "services/host/client_properties.h"
 
 namespace kronika::cmd {
 namespace {
@@ -25,9 +25,9 @@ Result<client::RegistryClient> ReadRegistryClient(const Arguments& arguments) {
   config::Properties properties;
   const std::string& path = arguments.Text(kCommandConfigOption.name);
   if (!path.empty()) {
-    KRONIKA_ASSIGN(properties, ReadClientProperties(path));
+    KRONIKA_ASSIGN(properties, host::ReadClientProperties(path));
   }
-  auto endpoint = RegistryEndpointOf(properties);
+  auto endpoint = host::RegistryEndpointOf(properties);
   if (!endpoint) return Fail(endpoint.error().code, endpoint.error().text, path);
   if (const std::string& given = arguments.Text(kRegistryOption.name); !given.empty()) {
     KRONIKA_ASSIGN(endpoint->urls, client::ParseRegistryUrls(given));

@@ -10,12 +10,12 @@
 #include "base/text/parse_number.h"
 #include "cmd/cli/build_info.h"
 #include "cmd/cli/client_arguments.h"
-#include "cmd/cli/client_properties.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/terminal/wait_notice.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "cmd/kafka_tools/tool_words.h"
+#include "services/host/client_properties.h"
 
 namespace kronika::cmd {
 namespace {
@@ -135,7 +135,7 @@ Result<client::ClientOptions> ReadServerOptions(const Arguments& arguments,
                                                 client::Milliseconds wait) {
   const std::string& path = arguments.Text("--command-config");
   KRONIKA_ASSIGN(auto properties,
-                 path.empty() ? Result<config::Properties>() : ReadClientProperties(path));
+                 path.empty() ? Result<config::Properties>() : host::ReadClientProperties(path));
   KRONIKA_ASSIGN(auto out, ReadServerOptions(arguments, properties));
   // Not an error if it is invalid, because released versions ignore it.
   WaitForBroker(out, ReadTimeProperty(properties, "default.api.timeout.ms", wait).value_or(wait));
@@ -147,7 +147,7 @@ Result<client::ClientOptions> ReadServerOptions(const Arguments& arguments,
   KRONIKA_ASSIGN(auto brokers,
                  ParseBrokers(arguments.Text("--bootstrap-server"), "--bootstrap-server"));
   client::ClientOptions out{.brokers = std::move(brokers)};
-  KRONIKA_ASSIGN(out.security, TakeSecurity(properties));
+  KRONIKA_ASSIGN(out.security, host::TakeSecurity(properties));
   KRONIKA_ASSIGN(out.request_timeout,
                  ReadTimeProperty(properties, "request.timeout.ms", out.request_timeout));
   return out;

@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "client/admin/admin.h"
-#include "cmd/cli/health_view.h"
 #include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/list_offsets.h"
+#include "services/health/health_view.h"
 
 namespace kronika::web {
 namespace {
@@ -90,14 +90,14 @@ std::int32_t Inquiry::LeaderOf(const TopicPartition& where) const {
   return index < topic->partitions.size() ? topic->partitions[index].leader : -1;
 }
 
-cmd::Health Inquiry::Health() {
-  if (!visitor_.sees_cluster) return cmd::Judge({.info = info_});
-  const cmd::HealthView view = cmd::LookAt(cluster_, info_, 0);
+health::Health Inquiry::Health() {
+  if (!visitor_.sees_cluster) return health::Judge({.info = info_});
+  const health::HealthView view = health::LookAt(cluster_, info_, 0);
   for (const auto& broker : info_.brokers) {
     if (view.silent.contains(broker.id))
       GiveUpOn(broker.id, {ErrorCode::kUnavailable, "no connection", broker.address.Describe()});
   }
-  return cmd::Judge(view);
+  return health::Judge(view);
 }
 
 ByPartition Inquiry::Offsets(const std::set<TopicPartition>& partitions, std::int64_t timestamp) {

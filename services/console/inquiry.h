@@ -14,9 +14,9 @@
 
 #include "broker/console/console_query.h"
 #include "client/consumer_groups.h"
-#include "cmd/cli/health.h"
 #include "metadata/acl/caller.h"
 #include "services/console/schema_access.h"
+#include "services/health/health.h"
 
 namespace kronika::web {
 
@@ -74,7 +74,7 @@ class Inquiry {
   std::int32_t LeaderOf(const TopicPartition& where) const;  // -1: it has none
 
   // What `kronika cluster health` says of the brokers and topics of info().
-  cmd::Health Health();
+  health::Health Health();
   // As client::ListOffsets, but only of these partitions, and with one request to each leader.
   ByPartition Offsets(const std::set<TopicPartition>& partitions, std::int64_t timestamp);
   PartitionSizes Sizes(std::span<const client::TopicInfo> topics);

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "broker/handlers/handlers.h"
-#include "cmd/cli/health_view.h"
+#include "services/health/health_view.h"
 
 namespace kronika::health {
 namespace {
@@ -20,10 +20,10 @@ constexpr host::ServiceSpec kHealthSpec{.name = "health", .threads = 1, .apis = 
 Result<broker::api::ClusterHealth> JudgeCluster(const client::ClientOptions& options) {
   client::Cluster cluster(options);
   KRONIKA_ASSIGN(const auto info, cluster.Describe(std::nullopt));
-  cmd::Health health = cmd::Judge(cmd::LookAt(cluster, info, 0));
-  for (std::string& each : cmd::LookForWarnings(cluster, info))
+  Health health = Judge(LookAt(cluster, info, 0));
+  for (std::string& each : LookForWarnings(cluster, info))
     health.warnings.push_back(std::move(each));
-  return cmd::ReportOf(std::move(health), info.controller);
+  return ReportOf(std::move(health), info.controller);
 }
 
 }  // namespace
@@ -41,8 +41,8 @@ void HealthService::StartJudgement() {
   current_ = std::exchange(next_, {});
   const auto& listener = parts_.options.advertised_listeners.front();
   client::ClientOptions options{.brokers = {listener.address},
-                                .request_timeout = 3 * cmd::kAnswerMax,
-                                .metadata_timeout = cmd::kAnswerMax};
+                                .request_timeout = 3 * kAnswerMax,
+                                .metadata_timeout = kAnswerMax};
   options.relay = RelayAs(metadata::TheCluster(), listener.name);
   Submit([options = std::move(options)] { return JudgeCluster(options); },
          [this](const Result<broker::api::ClusterHealth>& health) { FinishJudgement(health); });

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/text/split.h"
-#include "cmd/cli/client_properties.h"
+#include "services/host/client_properties.h"
 
 namespace kronika::mirror {
 namespace {
@@ -54,10 +54,10 @@ Result<client::ClientOptions> SourceOptions(const std::string& profiles_dir,
                             link.profile));
   }
   const std::string path = fmt::format("{}/{}.properties", profiles_dir, link.profile);
-  KRONIKA_ASSIGN(auto properties, cmd::ReadClientProperties(path));
+  KRONIKA_ASSIGN(auto properties, host::ReadClientProperties(path));
   if (const auto servers = properties.find("bootstrap.servers"); servers != properties.end())
     KRONIKA_TRY(CheckProfileAddresses(servers->second, out.brokers, link.profile));
-  KRONIKA_ASSIGN(out.security, cmd::TakeSecurity(properties));
+  KRONIKA_ASSIGN(out.security, host::TakeSecurity(properties));
   return out;
 }
 

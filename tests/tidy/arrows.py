@@ -22,7 +22,7 @@ MAY_INCLUDE = {
     "config": ("base", "wal", "raft", "metadata", "broker"),
     "schema": ("base",),
     "client": ("base", "wal", "metadata", "proto", "schema"),
-    "services": ("*",),
+    "services": ("base", "wal", "metadata", "proto", "broker", "config", "schema", "client"),
     "cmd": ("*",), "bench": ("*",), "tests": ("*",),
 }
 # The order inside a folder, from the top down: a subfolder includes only those behind it. No folders include each other in a circle.

@@ -51,16 +51,6 @@ void WriteOutput(std::string_view bytes) {
 
 }  // namespace
 
-std::string WithUnit(const std::string& bytes) {
-  std::string out = bytes + "B";
-  double size = std::strtod(bytes.c_str(), nullptr);
-  for (const char* unit : {"KiB", "MiB", "GiB", "TiB"}) {
-    size /= 1024;
-    if (size >= 1) out = fmt::format("{:.1f}{}", size, unit);
-  }
-  return out;
-}
-
 Result<Format> ParseFormat(std::string_view text) {
   if (text == "table") return Format::kTable;
   if (text == "wide") return Format::kWide;
@@ -111,12 +101,6 @@ void Table::ToJson(kafka::JsonText& json) const {
 void AddField(kafka::JsonText& json, std::string_view key, const Table& table) {
   json.Key(key);
   table.ToJson(json);
-}
-
-std::string JoinNumbers(const std::vector<std::int32_t>& numbers) {
-  std::string out;
-  for (const auto number : numbers) out += (out.empty() ? "" : ",") + std::to_string(number);
-  return out;
 }
 
 void Print(Format format, const Table& table) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "base/text/amounts.h"
 #include "proto/kafka/json.h"
 
 namespace kronika::cmd {
@@ -65,10 +66,6 @@ void AddList(kafka::JsonText& json, std::string_view key, const auto& values) {
   json.EndArray();
 }
 
-// Of a number: "512B", "1.5MiB".
-std::string WithUnit(const std::string& bytes);
-// "1,2,3".
-std::string JoinNumbers(const std::vector<std::int32_t>& numbers);
 // `table` on the standard output in `format`.
 void Print(Format format, const Table& table);
 // A JSON text as a line, or with Format::kYaml as a YAML document.

@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/text/amounts.h"
 #include "base/text/parse_number.h"
-#include "cmd/cli/terminal/output.h"
 
 namespace kronika::cmd {
 namespace {
@@ -84,12 +84,6 @@ std::string ProgressLine::ToText(std::size_t columns) const {
     if (line.size() < columns) return line;
   }
   return head.size() < columns ? head : "";
-}
-
-std::string RoundedTime(std::int64_t seconds) {
-  if (seconds < 120) return std::to_string(seconds) + " s";
-  if (seconds < 7200) return std::to_string((seconds + 30) / 60) + " min";
-  return std::to_string((seconds / 1800 + 1) / 2) + " h";
 }
 
 }  // namespace kronika::cmd

@@ -28,7 +28,4 @@ struct ProgressLine {
   std::string ToText(std::size_t columns) const;
 };
 
-// "45 s", "12 min", "3 h".
-std::string RoundedTime(std::int64_t seconds);
-
 }  // namespace kronika::cmd

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/text/parse_number.h"
-#include "cmd/cli/terminal/time_text.h"
+#include "base/text/time_text.h"
 
 namespace kronika::cmd {
 namespace {

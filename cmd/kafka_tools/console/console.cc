@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <algorithm>
-#include "cmd/cli/client_properties.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/wait_notice.h"
 #include "cmd/kafka_tools/java_text.h"
 #include "proto/kafka/metadata.h"
+#include "services/host/client_properties.h"
 
 namespace kronika::cmd {
 
@@ -15,7 +15,7 @@ Result<ToolProperties> ToolProperties::Read(const Arguments& arguments, std::str
                                             std::string_view pairs) {
   ToolProperties out;
   if (arguments.Has(file)) {
-    KRONIKA_ASSIGN(out.left_, ReadClientProperties(arguments.Text(file)));
+    KRONIKA_ASSIGN(out.left_, host::ReadClientProperties(arguments.Text(file)));
   }
   for (const std::string& pair : arguments.List(pairs)) {
     const auto equals = pair.find('=');

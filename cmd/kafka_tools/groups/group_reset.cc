@@ -7,13 +7,13 @@
 #include <array>
 #include <set>
 #include "base/plural.h"
+#include "base/text/time_text.h"
 #include "client/admin/admin.h"
+#include "client/offset_planner.h"
 #include "client/offsets_csv_field.h"
 #include "client/share_groups.h"
-#include "cmd/cli/offset_planner.h"
 #include "cmd/cli/terminal/output.h"
 #include "cmd/cli/terminal/printable.h"
-#include "cmd/cli/terminal/time_text.h"
 #include "cmd/kafka_tools/groups/group_tools.h"
 #include "cmd/kafka_tools/groups/offsets_csv.h"
 #include "cmd/kafka_tools/java_order.h"
@@ -32,23 +32,23 @@ constexpr auto kScenarios = std::to_array<std::string_view>(
 
 // Where the offsets go.
 struct Scenario {
-  SeekTarget target;
+  client::SeekTarget target;
   std::optional<OffsetsByGroup> file = {};  // has each partition's target, with --from-file
 };
 
-Result<SeekTarget> ReadScenarioTarget(const Arguments& arguments, std::string_view option) {
-  using enum SeekTarget::To;
-  if (option == "--to-earliest") return SeekTarget{kEarliest};
-  if (option == "--to-latest") return SeekTarget{kLatest};
-  if (option == "--to-current") return SeekTarget{kCurrent};
+Result<client::SeekTarget> ReadScenarioTarget(const Arguments& arguments, std::string_view option) {
+  using enum client::SeekTarget::To;
+  if (option == "--to-earliest") return client::SeekTarget{kEarliest};
+  if (option == "--to-latest") return client::SeekTarget{kLatest};
+  if (option == "--to-current") return client::SeekTarget{kCurrent};
   if (option == "--to-offset" || option == "--shift-by") {
     KRONIKA_ASSIGN(const auto number, OptionalNumber(arguments, option, 0));
-    return SeekTarget{option == "--to-offset" ? kOffset : kShift, number};
+    return client::SeekTarget{option == "--to-offset" ? kOffset : kShift, number};
   }
   const bool ago = option == "--by-duration";
   KRONIKA_ASSIGN(const auto ms, ago ? ParseDuration(arguments.Text(option))
                                     : ParseDateTime(arguments.Text(option)));
-  return SeekTarget{kTime, ago ? client::WallMilliseconds() - ms : ms};
+  return client::SeekTarget{kTime, ago ? client::WallMilliseconds() - ms : ms};
 }
 
 Result<Scenario> ReadScenario(const Arguments& arguments) {
@@ -64,7 +64,7 @@ Result<Scenario> ReadScenario(const Arguments& arguments) {
         const auto file,
         ReadOffsetsCsv(arguments.Text(*given),
                        groups.size() == 1 ? std::optional(groups.front()) : std::nullopt));
-    return Scenario{.target = {SeekTarget::To::kOffset}, .file = file};
+    return Scenario{.target = {client::SeekTarget::To::kOffset}, .file = file};
   }
   KRONIKA_ASSIGN(const auto target, ReadScenarioTarget(arguments, *given));
   return Scenario{target};
@@ -152,8 +152,9 @@ class GroupReset {
   }
 
   Result<std::int64_t> NewOffset(const TopicPartition& where, std::int64_t old) {
-    using enum SeekTarget::To;
-    const SeekTarget target = scenario_.file ? SeekTarget{kOffset, old} : scenario_.target;
+    using enum client::SeekTarget::To;
+    const client::SeekTarget target =
+        scenario_.file ? client::SeekTarget{kOffset, old} : scenario_.target;
     if (target.to == kShift && old < 0) {
       return BadInput(fmt::format(
           "Cannot shift offset for partition {} since there is no current committed offset",
@@ -185,7 +186,7 @@ class GroupReset {
   const Arguments& arguments_;
   GroupKind kind_;
   Scenario scenario_;
-  OffsetPlanner planner_{cluster_};
+  client::OffsetPlanner planner_{cluster_};
 };
 
 Status Commit(client::Cluster& cluster, GroupKind kind, const OffsetsByGroup& plans) {

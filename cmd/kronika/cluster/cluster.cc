@@ -10,11 +10,11 @@
 #include "broker/api/json.h"
 #include "client/admin/admin.h"
 #include "cmd/cli/client_arguments.h"
-#include "cmd/cli/health_view.h"
 #include "cmd/cli/terminal/printable.h"
 #include "cmd/cli/watch.h"
 #include "cmd/kronika/cluster/cluster_upgrade.h"
 #include "cmd/kronika/cluster/problem_summary.h"
+#include "services/health/health_view.h"
 
 namespace kronika::cmd {
 namespace {
@@ -48,7 +48,7 @@ Table BrokerTable(const ClusterInfo& info) {
   return table;
 }
 
-Table ProblemTable(const Health& health) {
+Table ProblemTable(const health::Health& health) {
   Table table(
       {{"TOPIC", "topic"}, {"PARTITION", "partition", CellKind::kNumber}, {"PROBLEM", "problem"}});
   for (const auto& each : health.partitions) {
@@ -63,7 +63,7 @@ std::size_t PartitionCount(const ClusterInfo& info) {
   return count;
 }
 
-void PrintStatusJson(Format format, const ClusterInfo& info, const Health& health) {
+void PrintStatusJson(Format format, const ClusterInfo& info, const health::Health& health) {
   kafka::JsonText json;
   json.BeginObject();
   AddField(json, "cluster", info.cluster_id);
@@ -78,11 +78,11 @@ void PrintStatusJson(Format format, const ClusterInfo& info, const Health& healt
 
 // Brokers leave the topics out that a client may not see, and do not say so. A name that no ACL
 // is written for shows whether one covers all topics.
-Result<Health> JudgeCluster(Cluster& cluster, const ClusterInfo& info,
-                            std::size_t brokers_expected) {
+Result<health::Health> JudgeCluster(Cluster& cluster, const ClusterInfo& info,
+                                    std::size_t brokers_expected) {
   const auto any_topic = cluster.Describe(std::vector<std::string>{"-any-topic-"});
-  const HealthView view = LookAt(cluster, info, brokers_expected);
-  if (!view.denied && !client::IsDenied(any_topic)) return Judge(view);
+  const health::HealthView view = health::LookAt(cluster, info, brokers_expected);
+  if (!view.denied && !client::IsDenied(any_topic)) return health::Judge(view);
   const Error& why = view.denied ? *view.denied : any_topic.error();
   return Fail(
       why.code,
@@ -106,7 +106,7 @@ int ShowStatus(const Arguments&, Cluster& cluster, Format format) {
   if (!info) return OperationError(info.error());
   const auto judged = JudgeCluster(cluster, *info, 0);
   if (!judged) return OperationError(judged.error());
-  const Health& health = *judged;
+  const health::Health& health = *judged;
   if (!ForPeople(format)) {
     PrintStatusJson(format, *info, health);
     return kExitOk;
@@ -122,7 +122,7 @@ int ShowStatus(const Arguments&, Cluster& cluster, Format format) {
   return kExitOk;
 }
 
-void PrintProblems(const Health& health, bool may_group) {
+void PrintProblems(const health::Health& health, bool may_group) {
   constexpr std::size_t kRowsMax = 20;
   if (health.partitions.empty()) return;
   if (!may_group || health.partitions.size() <= kRowsMax)
@@ -148,20 +148,21 @@ int ShowHealth(const Arguments& arguments, Cluster& cluster, Format format) {
   auto expected = ReadNumber(arguments, "--expect-brokers", {.last = 10'000});
   if (!expected) return UsageError(expected.error());
   client::ClientOptions impatient = cluster.options();
-  impatient.metadata_timeout = std::min(impatient.metadata_timeout, kAnswerMax);
+  impatient.metadata_timeout = std::min(impatient.metadata_timeout, health::kAnswerMax);
   cluster = Cluster(std::move(impatient));
   auto info = DescribeWholeCluster(cluster);
   if (!info) return OperationError(info.error());
   const auto judged = JudgeCluster(cluster, *info, static_cast<std::size_t>(*expected));
   if (!judged) return OperationError(judged.error());
-  Health health = *judged;
-  for (auto& each : LookForWarnings(cluster, *info)) health.warnings.push_back(std::move(each));
+  health::Health health = *judged;
+  for (auto& each : health::LookForWarnings(cluster, *info))
+    health.warnings.push_back(std::move(each));
   if (!ForPeople(format)) {
-    PrintDocument(format, broker::api::ToJson(ReportOf(health, info->controller)));
+    PrintDocument(format, broker::api::ToJson(health::ReportOf(health, info->controller)));
   } else {
-    PrintLine(FirstLineOf(health));
+    PrintLine(health::FirstLineOf(health));
     for (const auto& reason : health.reasons) PrintLine("  " + reason);
-    for (const auto& each : health.catching_up) PrintLine("  " + DescribeCatchUp(each));
+    for (const auto& each : health.catching_up) PrintLine("  " + health::DescribeCatchUp(each));
     const bool all = arguments.Has("--all");
     PrintProblems(health, !all && format == Format::kTable && isatty(STDOUT_FILENO) == 1);
     TellWarnings(health.warnings, all);

@@ -24,7 +24,7 @@ using Severity = std::pair<bool, std::size_t>;
 
 class ProblemGroup {
  public:
-  void Add(const PartitionProblem& problem) {
+  void Add(const health::PartitionProblem& problem) {
     ++partitions_;
     cause_ = problem.cause;
     topics_[problem.topic].push_back(problem.partition);
@@ -81,9 +81,9 @@ class ProblemGroup {
 
 }  // namespace
 
-std::string SummarizeProblems(const std::vector<PartitionProblem>& problems) {
+std::string SummarizeProblems(const std::vector<health::PartitionProblem>& problems) {
   std::map<std::tuple<std::string, bool, bool, bool>, ProblemGroup> by_kind;
-  for (const PartitionProblem& each : problems) {
+  for (const health::PartitionProblem& each : problems) {
     by_kind[{each.cause, each.offline.empty(), each.behind.empty(), each.short_of_disk.empty()}]
         .Add(each);
   }

@@ -7,12 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "cmd/cli/health.h"
+#include "services/health/health.h"
 
 namespace kronika::cmd {
 
 // Two lines for each group: its problem and brokers, then its most affected topics. Groups that
 // cannot be written come first, and then the larger ones. At most ten are shown.
-std::string SummarizeProblems(const std::vector<PartitionProblem>& problems);
+std::string SummarizeProblems(const std::vector<health::PartitionProblem>& problems);
 
 }  // namespace kronika::cmd

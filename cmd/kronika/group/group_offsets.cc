@@ -6,11 +6,11 @@
 #include <cstdio>
 #include <set>
 
+#include "base/text/time_text.h"
 #include "client/admin/admin.h"
+#include "client/offset_reset.h"
 #include "client/share_groups.h"
 #include "cmd/cli/client_arguments.h"
-#include "cmd/cli/offset_reset.h"
-#include "cmd/cli/terminal/time_text.h"
 
 namespace kronika::cmd {
 namespace {
@@ -20,7 +20,7 @@ using client::CommittedOffsets;
 using client::Coordinator;
 using client::GroupKind;
 using client::TopicPartition;
-using To = SeekTarget::To;
+using To = client::SeekTarget::To;
 
 constexpr std::array<std::pair<std::string_view, To>, 7> kTargets = {{
     {"--to-earliest", To::kEarliest},
@@ -44,8 +44,8 @@ Result<std::int64_t> NumberOf(const Arguments& arguments, std::string_view optio
   return 0;
 }
 
-Result<SeekTarget> ReadSeekTarget(const Arguments& arguments) {
-  std::optional<SeekTarget> target;
+Result<client::SeekTarget> ReadSeekTarget(const Arguments& arguments) {
+  std::optional<client::SeekTarget> target;
   for (const auto& [option, to] : kTargets) {
     if (!arguments.Has(option)) continue;
     if (target) {
@@ -53,7 +53,7 @@ Result<SeekTarget> ReadSeekTarget(const Arguments& arguments) {
                   std::string(option));
     }
     KRONIKA_ASSIGN(auto number, NumberOf(arguments, option));
-    target = SeekTarget{.to = to, .number = number};
+    target = client::SeekTarget{.to = to, .number = number};
   }
   if (!target) {
     std::string all;
@@ -69,7 +69,7 @@ Column OffsetColumn(GroupKind kind) {
 }
 
 // Prints what is done to each partition, and of what was refused the reason.
-int PrintResults(Format format, GroupKind kind, const std::vector<OffsetMove>& moves,
+int PrintResults(Format format, GroupKind kind, const std::vector<client::OffsetMove>& moves,
                  const client::PartitionErrors& errors) {
   Table table({{"TOPIC", "topic"},
                {"PARTITION", "partition", CellKind::kNumber},
@@ -87,7 +87,7 @@ int PrintResults(Format format, GroupKind kind, const std::vector<OffsetMove>& m
 }
 
 Result<client::PartitionErrors> Execute(Coordinator& coordinator, GroupKind kind,
-                                        const std::vector<OffsetMove>& moves,
+                                        const std::vector<client::OffsetMove>& moves,
                                         client::Moment deadline) {
   CommittedOffsets offsets;
   for (const auto& each : moves) offsets[each.where] = {.offset = each.to};
@@ -95,7 +95,7 @@ Result<client::PartitionErrors> Execute(Coordinator& coordinator, GroupKind kind
 }
 
 struct Reset {
-  SeekTarget target;
+  client::SeekTarget target;
   std::vector<TopicChoice> choices;
 };
 
@@ -120,7 +120,7 @@ Result<GroupKind> KindToReset(const Arguments& arguments, const client::GroupInf
 Result<CommittedOffsets> ChosenOffsets(Coordinator& coordinator, GroupKind kind,
                                        const std::vector<TopicChoice>& choices,
                                        client::Moment deadline) {
-  const auto is_chosen = [&](const auto& where) { return IsChosen(choices, where); };
+  const auto is_chosen = [&](const auto& where) { return client::IsChosen(choices, where); };
   KRONIKA_ASSIGN(auto offsets, client::FetchGroupOffsets(coordinator, kind, deadline, is_chosen));
   // The answer leaves out the topics that the user may not see.
   for (const auto& choice : choices) {
@@ -144,7 +144,7 @@ Status CheckShareDeletion(const client::GroupInfo& info, const std::vector<Topic
         "a share group's offsets can only be deleted for whole topics: specify --topic " + topic,
         client::NameOfGroup(info.kind, info.group));
   }
-  return RequireNoMembers(info);
+  return client::RequireNoMembers(info);
 }
 
 Result<client::PartitionErrors> DeleteChosen(Coordinator& coordinator, GroupKind kind,
@@ -178,11 +178,12 @@ int RunGroupReset(const Arguments& arguments, Cluster& cluster, Format format) {
   if (!info) return OperationError(info.error());
   const auto kind = KindToReset(arguments, *info);
   if (!kind) return OperationError(kind.error());
-  if (auto free = RequireNoMembers(*info); !free) {
+  if (auto free = client::RequireNoMembers(*info); !free) {
     if (!dry_run) return OperationError(free.error());
     PrintMessage(free.error().Describe());
   }
-  auto moves = PlanReset(coordinator, *kind, std::move(reset->choices), reset->target, deadline);
+  auto moves =
+      client::PlanReset(coordinator, *kind, std::move(reset->choices), reset->target, deadline);
   if (!moves) return OperationError(moves.error());
   if (dry_run) {
     std::fputs("kronika: dry run: these offsets would be set\n", stderr);

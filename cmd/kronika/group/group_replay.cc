@@ -5,9 +5,9 @@
 
 #include <set>
 
+#include "client/share/replay_plan.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/interrupt.h"
-#include "cmd/cli/queues/replay_plan.h"
 #include "cmd/cli/terminal/progress.h"
 
 namespace kronika::cmd {
@@ -58,13 +58,25 @@ bool PrintReplay(const client::DeadLetterReplay& replay, bool dry_run, Format fo
   return missing == 0;
 }
 
+Result<client::ReplayRequest> ReadReplayRequest(const Arguments& arguments) {
+  client::ReplayRequest out{.group = arguments.Text("GROUP"),
+                            .again = arguments.Has("--again"),
+                            .accepts_loss = arguments.Has("--accept-loss")};
+  if (arguments.Has("--from")) out.from = arguments.Text("--from");
+  for (const std::string_view option : client::kSelectingOptions) {
+    for (const std::string& value : arguments.List(option))
+      KRONIKA_TRY(out.choice.Add(option, value));
+  }
+  return out;
+}
+
 int RunGroupReplay(const Arguments& arguments, client::Cluster& cluster, Format format) {
-  const auto choice = ReadLetterChoice(arguments);
-  if (!choice) return UsageError(choice.error());
+  const auto request = ReadReplayRequest(arguments);
+  if (!request) return UsageError(request.error());
   const auto codec = ReadCodec(arguments, "--compression");
   if (!codec) return UsageError(codec.error());
   std::set<std::string> skipped_topics;
-  auto plan = PlanReplay(arguments, *choice, cluster, [&](const std::string& topic) {
+  auto plan = client::PlanReplay(*request, cluster, [&](const std::string& topic) {
     if (!skipped_topics.insert(topic).second) return;
     PrintMessage(fmt::format(
         "skipping the dead letters of {:?}, which the group does not read; --topic replays them",

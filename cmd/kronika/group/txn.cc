@@ -9,10 +9,10 @@
 
 #include <algorithm>
 
+#include "base/text/time_text.h"
 #include "client/hanging.h"
 #include "cmd/cli/name_filter.h"
 #include "cmd/cli/terminal/output.h"
-#include "cmd/cli/terminal/time_text.h"
 #include "cmd/cli/terminal/wait_notice.h"
 #include "cmd/cli/watch.h"
 

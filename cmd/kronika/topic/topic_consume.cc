@@ -12,13 +12,13 @@
 #include <set>
 
 #include "base/plural.h"
+#include "base/text/time_text.h"
 #include "client/admin/admin.h"
 #include "client/fetcher.h"
 #include "cmd/cli/client_arguments.h"
-#include "cmd/cli/health_view.h"
 #include "cmd/cli/registry_arguments.h"
-#include "cmd/cli/terminal/time_text.h"
 #include "cmd/cli/terminal/wait_notice.h"
+#include "cmd/cli/topic_error.h"
 #include "cmd/kronika/topic/record_printer.h"
 #include "cmd/kronika/topic/record_schemas.h"
 #include "cmd/kronika/topic/topic_records.h"

@@ -13,10 +13,10 @@
 #include "client/fetcher.h"
 #include "client/group_member.h"
 #include "cmd/cli/client_arguments.h"
-#include "cmd/cli/health_view.h"
 #include "cmd/cli/interrupt.h"
 #include "cmd/cli/registry_arguments.h"
 #include "cmd/cli/terminal/wait_notice.h"
+#include "cmd/cli/topic_error.h"
 #include "cmd/kronika/topic/record_printer.h"
 #include "cmd/kronika/topic/topic_records.h"
 

@@ -4,12 +4,12 @@
 #include <algorithm>
 
 #include "base/plural.h"
+#include "base/text/time_text.h"
 #include "client/admin/admin.h"
 #include "client/admin/configs.h"
 #include "client/admin/trim.h"
 #include "client/net/clock.h"
 #include "cmd/cli/client_arguments.h"
-#include "cmd/cli/terminal/time_text.h"
 
 namespace kronika::cmd {
 namespace {

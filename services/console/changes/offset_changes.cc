@@ -4,8 +4,8 @@
 
 #include <ranges>
 
+#include "client/offset_reset.h"
 #include "client/share_groups.h"
-#include "cmd/cli/offset_reset.h"
 #include "services/console/changes.h"
 
 namespace kronika::web {
@@ -13,19 +13,20 @@ namespace {
 
 constexpr std::size_t kResetPartitionsMax = 20'000;  // their offsets fit into the body of a request
 
-Result<cmd::SeekTarget> TargetOf(const Form& form) {
-  using enum cmd::SeekTarget::To;
-  if (form.from == "oldest") return cmd::SeekTarget{.to = kEarliest};
-  if (form.from == "newest") return cmd::SeekTarget{.to = kLatest};
-  if (form.from == "offset" && form.at) return cmd::SeekTarget{.to = kOffset, .number = *form.at};
-  if (form.from == "time" && form.at) return cmd::SeekTarget{.to = kTime, .number = *form.at};
+Result<client::SeekTarget> TargetOf(const Form& form) {
+  using enum client::SeekTarget::To;
+  if (form.from == "oldest") return client::SeekTarget{.to = kEarliest};
+  if (form.from == "newest") return client::SeekTarget{.to = kLatest};
+  if (form.from == "offset" && form.at)
+    return client::SeekTarget{.to = kOffset, .number = *form.at};
+  if (form.from == "time" && form.at) return client::SeekTarget{.to = kTime, .number = *form.at};
   return Fail(ErrorCode::kInvalidArgument,
               "oldest or newest is expected, or offset or time with 'at'", "parameter 'from'");
 }
 
 Result<client::GroupKind> KindOfIdleGroup(client::Coordinator& coordinator, Inquiry& inquiry) {
   KRONIKA_ASSIGN(const auto info, client::DescribeGroup(coordinator, inquiry.CallDeadline()));
-  KRONIKA_TRY(cmd::RequireNoMembers(info));
+  KRONIKA_TRY(client::RequireNoMembers(info));
   return info.kind;
 }
 
@@ -83,7 +84,7 @@ Status PreviewReset(const Question& question, Inquiry& inquiry, Json& out) {
   KRONIKA_ASSIGN(const auto target, TargetOf(form));
   if (form.partition && form.topic.empty())
     return Fail(ErrorCode::kInvalidArgument, "name the topic of this partition");
-  std::vector<cmd::TopicChoice> choices;
+  std::vector<client::TopicChoice> choices;
   if (!form.topic.empty()) choices.push_back({.topic = form.topic});
   if (form.partition) choices.front().partitions = {static_cast<std::int32_t>(*form.partition)};
   client::Coordinator coordinator(inquiry.cluster(), form.group);
@@ -91,14 +92,14 @@ Status PreviewReset(const Question& question, Inquiry& inquiry, Json& out) {
   // The ids come first, so that an old topic's offsets never go with a new topic's id.
   KRONIKA_TRY(DescribeTopicsToReset(form, coordinator, kind, inquiry));
   KRONIKA_ASSIGN(const auto moves,
-                 cmd::PlanReset(coordinator, kind, choices, target, inquiry.CallDeadline()));
+                 client::PlanReset(coordinator, kind, choices, target, inquiry.CallDeadline()));
   if (moves.size() > kResetPartitionsMax) {
     return Fail(ErrorCode::kInvalidArgument,
                 fmt::format("the reset covers more than {} partitions; choose a topic, or use "
                             "`kronika group reset-offsets`",
                             kResetPartitionsMax));
   }
-  out.Objects("offsets", moves, [&](const cmd::OffsetMove& each) {
+  out.Objects("offsets", moves, [&](const client::OffsetMove& each) {
     out.Set("topic", each.where.topic);
     out.Set("id", inquiry.IdOf(each.where.topic));
     out.Set("partition", each.where.partition);

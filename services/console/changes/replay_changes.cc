@@ -2,7 +2,7 @@
 //
 // Each request does a bounded part, and the page sends back the ranges that are left. The replay
 // ends where its preview ended, so a record that fails again is not replayed in a circle.
-#include "cmd/cli/queues/replay_plan.h"
+#include "client/share/replay_plan.h"
 #include "services/console/changes.h"
 #include "services/console/record_scan.h"
 
@@ -18,16 +18,21 @@ constexpr std::size_t kSkippedTopicsMax = 20;
 constexpr std::string_view kReplayChoices[] = {"topic", "offset", "since",
                                                "until", "again",  "accept-loss"};
 
-Result<cmd::Arguments> ReplayArgumentsOf(const Form& form) {
-  cmd::Arguments out;
-  out.Add("GROUP", form.group);
-  if (!form.topic.empty()) out.Add("--from", form.topic);
+Result<client::ReplayRequest> ReplayRequestOf(const Form& form) {
+  client::ReplayRequest out{.group = form.group};
+  if (!form.topic.empty()) out.from = form.topic;
   for (const auto& [name, value] : form.pairs) {
     if (std::ranges::count(kReplayChoices, name) == 0 || !value || value->size() > INT16_MAX)
       return Fail(ErrorCode::kInvalidArgument,
                   "topic, offset, since, until, again or accept-loss is expected",
                   "parameter 'name'");
-    out.Add("--" + name, *value);
+    if (name == "again") {
+      out.again = true;
+    } else if (name == "accept-loss") {
+      out.accepts_loss = true;
+    } else {
+      KRONIKA_TRY(out.choice.Add("--" + name, *value));
+    }
   }
   return out;
 }
@@ -61,13 +66,12 @@ void AddReplayCounts(const client::DeadLetterReplay& replay, Json& out) {
 
 Status ReplayPart(const Form& form, bool dry_run, Inquiry& inquiry, Json& out) {
   const client::Moment end = client::Now() + kReplayTimeMax;
-  KRONIKA_ASSIGN(const auto arguments, ReplayArgumentsOf(form));
-  KRONIKA_ASSIGN(const auto choice, cmd::ReadLetterChoice(arguments));
+  KRONIKA_ASSIGN(const auto request, ReplayRequestOf(form));
   std::set<std::string> skipped;
   const auto on_skipped = [&](const std::string& topic) {
     if (skipped.size() < kSkippedTopicsMax) skipped.insert(topic.substr(0, kTopicBytesMax));
   };
-  KRONIKA_ASSIGN(auto plan, cmd::PlanReplay(arguments, choice, inquiry.cluster(), on_skipped));
+  KRONIKA_ASSIGN(auto plan, client::PlanReplay(request, inquiry.cluster(), on_skipped));
   if (!plan.loss.empty()) {
     return Fail(ErrorCode::kInvalidArgument,
                 plan.loss + "; enter other topics, or accept the loss");

@@ -40,8 +40,8 @@ void AddDisk(std::int32_t broker, Inquiry& inquiry, Json& out) {
   if (fullest) AddRoom(*fullest, out);
 }
 
-void AddBrokers(const LocalFacts& local, const broker::api::Brokers& all, const cmd::Health& health,
-                Inquiry& inquiry, Json& out) {
+void AddBrokers(const LocalFacts& local, const broker::api::Brokers& all,
+                const health::Health& health, Inquiry& inquiry, Json& out) {
   out.Objects("brokers", all.brokers, [&](const broker::api::BrokerEntry& broker) {
     const std::int32_t id = broker.id.value;
     out.Set("id", id);
@@ -75,7 +75,7 @@ Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out) {
   // First, because brokers that hang use up the time. One that is not ready says so below.
   const auto brokers = question.admin.Call<broker::admin::route::kBrokers>();
   if (!brokers && local.ready) inquiry.Note(Sentence(brokers.error()));
-  cmd::Health health;
+  health::Health health;
   if (const Status described = inquiry.Describe(std::nullopt); described) {
     health = inquiry.Health();
     AddTotals(inquiry.info(), out);
@@ -95,10 +95,10 @@ Status ShowCluster(const Question& question, Inquiry& inquiry, Json& out) {
   out.Set("reasons", health.reasons);
   out.Set("warnings", health.warnings);
   std::vector<std::string> catching_up;
-  for (const auto& each : health.catching_up) catching_up.push_back(cmd::DescribeCatchUp(each));
+  for (const auto& each : health.catching_up) catching_up.push_back(health::DescribeCatchUp(each));
   out.Set("catching_up", catching_up);
   AddBrokers(local, brokers.value_or(broker::api::Brokers{}), health, inquiry, out);
-  std::ranges::sort(health.partitions, {}, [](const cmd::PartitionProblem& each) {
+  std::ranges::sort(health.partitions, {}, [](const health::PartitionProblem& each) {
     return std::tie(each.writable, each.topic, each.partition);
   });
   out.Objects("problems", out.Page(health.partitions, question.form.page), [&](const auto& each) {

@@ -37,7 +37,7 @@ void AddBalanceMove(const broker::api::BalanceMove& move, Json& out) {
 Status ShowMoves(const Question& question, Inquiry& inquiry, Json& out) {
   KRONIKA_TRY(inquiry.DescribeBrokers());
   KRONIKA_ASSIGN(const auto moves, client::ListMoves(inquiry.cluster()));
-  out.Objects("catching_up", inquiry.Health().catching_up, [&](const cmd::CatchUp& each) {
+  out.Objects("catching_up", inquiry.Health().catching_up, [&](const health::CatchUp& each) {
     out.Set("broker", each.broker);
     out.Set("partitions", each.partitions);
     out.Set("bytes_left", each.bytes_left);

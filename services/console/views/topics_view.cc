@@ -130,7 +130,7 @@ Status ShowPartitions(const Question& question, Inquiry& inquiry, Json& out) {
   KRONIKA_TRY(inquiry.DescribeTopic(form.topic));
   out.Set("id", inquiry.IdOf(form.topic));
   out.Set("internal", inquiry.info().topics.front().internal);
-  std::map<std::int32_t, cmd::PartitionProblem> problems;
+  std::map<std::int32_t, health::PartitionProblem> problems;
   for (const auto& each : inquiry.Health().partitions) problems[each.partition] = each;
   auto partitions = inquiry.info().topics.front().partitions;
   if (form.only_problems)

@@ -1,11 +1,11 @@
 // What `kronika cluster health` names.
 //
 // Single thread.
-#include "cmd/cli/health.h"
+#include "services/health/health.h"
 
 #include <gtest/gtest.h>
 
-namespace kronika::cmd {
+namespace kronika::health {
 namespace {
 
 using Reasons = std::vector<std::string>;
@@ -269,4 +269,4 @@ TEST(MissingAdviceTest, ABrokerWhoseDiskHangsIsNotToBeStarted) {
 }
 
 }  // namespace
-}  // namespace kronika::cmd
+}  // namespace kronika::health

@@ -11,8 +11,8 @@ namespace kronika::cmd {
 namespace {
 
 // One topic with 100 partitions for each broker, on three neighbours, all in sync.
-HealthView RingOfBrokers(std::int32_t brokers) {
-  HealthView view;
+health::HealthView RingOfBrokers(std::int32_t brokers) {
+  health::HealthView view;
   view.info.controller = 1;
   for (std::int32_t id = 1; id <= brokers; ++id) view.info.brokers.push_back({.id = id});
   view.info.topics.push_back({.name = "t"});
@@ -26,10 +26,10 @@ HealthView RingOfBrokers(std::int32_t brokers) {
 }
 
 TEST(ProblemSummary, GroupsAcrossPlacementsAndPutsTheWorstFirst) {
-  HealthView view = RingOfBrokers(5);
+  health::HealthView view = RingOfBrokers(5);
   view.short_of_disk = {2};
   view.info.topics[0].partitions[2].in_sync = {3, 4};
-  EXPECT_EQ(SummarizeProblems(Judge(view).partitions),
+  EXPECT_EQ(SummarizeProblems(health::Judge(view).partitions),
             "100 partitions: cannot be written: its leader, broker 2, is low on disk space; short "
             "of disk on broker 2\n  100 of t\n"
             "200 partitions: short of disk on broker 2\n  200 of t\n"
@@ -37,9 +37,9 @@ TEST(ProblemSummary, GroupsAcrossPlacementsAndPutsTheWorstFirst) {
 }
 
 TEST(ProblemSummary, StaysShortWhenEveryDiskOfALargeClusterIsFull) {
-  HealthView view = RingOfBrokers(30);
+  health::HealthView view = RingOfBrokers(30);
   for (const auto& broker : view.info.brokers) view.short_of_disk.insert(broker.id);
-  const std::string summary = SummarizeProblems(Judge(view).partitions);
+  const std::string summary = SummarizeProblems(health::Judge(view).partitions);
   EXPECT_EQ(std::ranges::count(summary, '\n'), 21);
   EXPECT_TRUE(summary.ends_with("\nand 2000 partitions with other problems\n")) << summary;
 }

@@ -1,5 +1,5 @@
 // Times and durations of the command line.
-#include "cmd/cli/terminal/time_text.h"
+#include "base/text/time_text.h"
 
 #include <gtest/gtest.h>
 

@@ -4,8 +4,8 @@
 #include <map>
 
 #include "client/registry/schema_cache.h"
-#include "cmd/cli/client_properties.h"
 #include "cmd/cli/registry_arguments.h"
+#include "services/host/client_properties.h"
 
 namespace kronika::client::registry_test {
 namespace {
@@ -113,13 +113,13 @@ TEST(RegistryProperties, KafkasLoginIsInheritedOnlyOnRequest) {
                                    {"sasl.password", "p"},
                                    {"bearer.auth.logical.cluster", "c"},
                                    {"schema.registry.url", "https://r"}};
-  const RegistryEndpoint plain = cmd::RegistryEndpointOf(properties).value();
+  const RegistryEndpoint plain = host::RegistryEndpointOf(properties).value();
   EXPECT_TRUE(plain.user_and_password.empty());
   EXPECT_EQ(plain.urls, std::vector{"https://r"s});
   EXPECT_EQ(plain.headers, std::vector{"target-sr-cluster: c"s});
   properties["schema.registry.basic.auth.credentials.source"] = "SASL_INHERIT";
-  EXPECT_EQ(cmd::RegistryEndpointOf(properties).value().user_and_password.Reveal(), "u:p");
-  EXPECT_FALSE(cmd::RegistryEndpointOf({{"basic.auth.user.info", "no colon"}}));
+  EXPECT_EQ(host::RegistryEndpointOf(properties).value().user_and_password.Reveal(), "u:p");
+  EXPECT_FALSE(host::RegistryEndpointOf({{"basic.auth.user.info", "no colon"}}));
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // See health.h.
-#include "cmd/cli/health.h"
+#include "services/health/health.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -7,10 +7,9 @@
 #include <algorithm>
 
 #include "base/plural.h"
-#include "cmd/cli/terminal/output.h"
-#include "cmd/cli/terminal/progress_line.h"
+#include "base/text/amounts.h"
 
-namespace kronika::cmd {
+namespace kronika::health {
 namespace {
 
 using Numbers = std::vector<std::int32_t>;
@@ -411,4 +410,4 @@ std::vector<std::string> TopicsInDoubt(const HealthView& view) {
   return {out.begin(), out.end()};
 }
 
-}  // namespace kronika::cmd
+}  // namespace kronika::health

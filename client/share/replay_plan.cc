@@ -1,5 +1,5 @@
 // See replay_plan.h.
-#include "cmd/cli/queues/replay_plan.h"
+#include "client/share/replay_plan.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -9,38 +9,27 @@
 
 #include "base/crc32c.h"
 #include "base/text/parse_number.h"
+#include "base/text/time_text.h"
 #include "client/admin/admin.h"
 #include "client/admin/configs.h"
 #include "client/share_groups.h"
-#include "cmd/cli/terminal/time_text.h"
 #include "metadata/configs/share_settings.h"
 
-namespace kronika::cmd {
+namespace kronika::client {
 namespace {
 
-constexpr std::string_view kSelectingOptions[] = {"--topic", "--offset", "--since", "--until"};
-
-// Each is an option with its value.
-std::set<std::string> SelectingWords(const Arguments& arguments) {
-  std::set<std::string> out;
-  for (const std::string_view option : kSelectingOptions) {
-    for (const std::string& value : arguments.List(option)) out.insert(std::string(option) + value);
-  }
-  return out;
-}
-
-// `selection` has one of those words on each line.
+// `selection` has one of LetterChoice::words on each line.
 Result<LetterChoice> ParseSelection(std::string_view selection) {
-  Arguments arguments;
+  LetterChoice out;
   for (const auto line : std::views::split(selection, '\n')) {
     const std::string_view word(line.begin(), line.end());
     const auto* option = std::ranges::find_if(
         kSelectingOptions, [&](std::string_view each) { return word.starts_with(each); });
     if (option == std::end(kSelectingOptions))
       return Fail(ErrorCode::kInvalidArgument, "not a selection");
-    arguments.Add(*option, std::string(word.substr(option->size())));
+    KRONIKA_TRY(out.Add(*option, word.substr(option->size())));
   }
-  return ReadLetterChoice(arguments);
+  return out;
 }
 
 // Each choice has its own position, since it passes over the letters of the others.
@@ -50,31 +39,29 @@ std::string ReplayProgressGroup(const std::string& group, const std::set<std::st
   return fmt::format("{}.replay.{:08x}", group, crc32c::Value(AsBytes(choice)));
 }
 
-Result<std::set<std::string>> TopicsOfShareGroup(const std::string& group,
-                                                 client::Cluster& cluster) {
-  client::Coordinator coordinator(cluster, group);
+Result<std::set<std::string>> TopicsOfShareGroup(const std::string& group, Cluster& cluster) {
+  Coordinator coordinator(cluster, group);
   KRONIKA_ASSIGN(const auto positions,
-                 client::DescribeShareOffsets(coordinator, cluster.RequestDeadline()));
+                 DescribeShareOffsets(coordinator, cluster.RequestDeadline()));
   std::set<std::string> out;
   for (const auto& [where, position] : positions) out.insert(where.topic);
   return out;
 }
 
 // A position without a selection is that of all letters only if its group has no suffix.
-Result<std::vector<client::EarlierReplay>> FindEarlierReplays(const std::string& group,
-                                                              const client::ReplayOptions& own,
-                                                              client::Cluster& cluster) {
+Result<std::vector<EarlierReplay>> FindEarlierReplays(const std::string& group,
+                                                      const ReplayOptions& own, Cluster& cluster) {
   const std::string of_all = ReplayProgressGroup(group, {});
-  KRONIKA_ASSIGN(const auto groups, client::ListGroups(cluster, {}));
-  std::vector<client::EarlierReplay> out;
+  KRONIKA_ASSIGN(const auto groups, ListGroups(cluster, {}));
+  std::vector<EarlierReplay> out;
   std::optional<std::set<std::string>> consumed;
-  for (const client::ListedGroup& each : groups) {
+  for (const ListedGroup& each : groups) {
     if (each.group == own.progress_group) continue;
     if (each.group != of_all && !each.group.starts_with(of_all + ".")) continue;
-    client::Coordinator coordinator(cluster, each.group);
+    Coordinator coordinator(cluster, each.group);
     KRONIKA_ASSIGN(const auto committed,
-                   client::FetchCommitted(coordinator, {}, cluster.RequestDeadline()));
-    client::EarlierReplay replay;
+                   FetchCommitted(coordinator, {}, cluster.RequestDeadline()));
+    EarlierReplay replay;
     std::string selection;
     for (const auto& [where, position] : committed) {
       if (where.topic != own.dead_letter_topic) continue;
@@ -86,7 +73,7 @@ Result<std::vector<client::EarlierReplay>> FindEarlierReplays(const std::string&
     if (choice->topics.empty() && !consumed) {
       KRONIKA_ASSIGN(consumed, TopicsOfShareGroup(group, cluster));
     }
-    replay.was_chosen = [choice = *choice, consumed](const client::DeadLetter& letter) {
+    replay.was_chosen = [choice = *choice, consumed](const DeadLetter& letter) {
       return choice.Includes(letter) &&
              (!choice.topics.empty() || consumed->contains(letter.source.topic));
     };
@@ -95,12 +82,12 @@ Result<std::vector<client::EarlierReplay>> FindEarlierReplays(const std::string&
   return out;
 }
 
-Result<std::string> FindDeadLetterTopic(const Arguments& arguments, client::Cluster& cluster) {
-  if (arguments.Has("--from")) return arguments.Text("--from");
-  const auto owner = client::ConfigOwner::Group(arguments.Text("GROUP"));
-  KRONIKA_ASSIGN(const auto configs, client::DescribeConfigs(cluster, owner));
+Result<std::string> FindDeadLetterTopic(const ReplayRequest& request, Cluster& cluster) {
+  if (request.from) return *request.from;
+  const auto owner = ConfigOwner::Group(request.group);
+  KRONIKA_ASSIGN(const auto configs, DescribeConfigs(cluster, owner));
   const auto found =
-      std::ranges::find(configs, metadata::kDeadLetterTopicConfig, &client::ConfigInfo::name);
+      std::ranges::find(configs, metadata::kDeadLetterTopicConfig, &ConfigInfo::name);
   if (found != configs.end() && !found->value.empty()) return found->value;
   return Fail(
       ErrorCode::kNotFound,
@@ -110,8 +97,7 @@ Result<std::string> FindDeadLetterTopic(const Arguments& arguments, client::Clus
 
 // Whoever may write to the dead-letter topic could otherwise aim the replay at any topic.
 Result<std::set<std::string>> FindReplayTargets(const std::string& group,
-                                                const LetterChoice& choice,
-                                                client::Cluster& cluster) {
+                                                const LetterChoice& choice, Cluster& cluster) {
   std::set<std::string> out;
   for (const TopicChoice& each : choice.topics) {
     KRONIKA_ASSIGN(const auto topic, cluster.DescribeTopic(each.topic));
@@ -126,12 +112,11 @@ Result<std::set<std::string>> FindReplayTargets(const std::string& group,
   return TopicsOfShareGroup(group, cluster);
 }
 
-Result<std::string> DescribeReplayLoss(const std::set<std::string>& topics,
-                                       client::Cluster& cluster) {
+Result<std::string> DescribeReplayLoss(const std::set<std::string>& topics, Cluster& cluster) {
   if (topics.empty()) return "";
   const auto policies =
-      client::DescribeOneConfig(cluster, {topics.begin(), topics.end()}, "cleanup.policy");
-  if (client::IsDenied(policies)) {
+      DescribeOneConfig(cluster, {topics.begin(), topics.end()}, "cleanup.policy");
+  if (IsDenied(policies)) {
     return fmt::format(
         "without DESCRIBE_CONFIGS on {}, it is unknown whether that is compacted, where a "
         "replayed record would replace any newer value of its key",
@@ -150,11 +135,11 @@ Result<std::string> DescribeReplayLoss(const std::set<std::string>& topics,
 
 }  // namespace
 
-bool LetterChoice::Includes(const client::DeadLetter& letter) const {
+bool LetterChoice::Includes(const DeadLetter& letter) const {
   const auto has_partition = [&](const TopicChoice& each) {
     return each.topic == letter.source.topic && each.Includes(letter.source.partition);
   };
-  const auto has_offset = [&](const NumberRange& each) {
+  const auto has_offset = [&](const Range& each) {
     return each.first <= letter.source_offset && letter.source_offset <= each.last;
   };
   return (topics.empty() || std::ranges::any_of(topics, has_partition)) &&
@@ -162,56 +147,55 @@ bool LetterChoice::Includes(const client::DeadLetter& letter) const {
          times.first <= letter.content.timestamp && letter.content.timestamp <= times.last;
 }
 
-Result<LetterChoice> ReadLetterChoice(const Arguments& arguments) {
-  LetterChoice out;
-  KRONIKA_ASSIGN(out.topics, ReadChoices(arguments, "--topic"));
-  for (const std::string& text : arguments.List("--offset")) {
-    const std::size_t dash = text.find('-');
-    const auto first = ParseWhole<std::int64_t>(text.substr(0, dash));
-    const auto last = dash == text.npos ? first : ParseWhole<std::int64_t>(text.substr(dash + 1));
+Status LetterChoice::Add(std::string_view option, std::string_view value) {
+  if (option == "--topic") {
+    KRONIKA_ASSIGN(topics.emplace_back(), ParseTopicChoice(value, option));
+  } else if (option == "--offset") {
+    const std::size_t dash = value.find('-');
+    const auto first = ParseWhole<std::int64_t>(value.substr(0, dash));
+    const auto last = dash == value.npos ? first : ParseWhole<std::int64_t>(value.substr(dash + 1));
     if (!first || !last || *last < *first) {
       return Fail(ErrorCode::kInvalidArgument,
-                  "'" + text + "' is neither an offset nor a range such as 10-19", "--offset");
+                  fmt::format("'{}' is neither an offset nor a range such as 10-19", value),
+                  "--offset");
     }
-    out.offsets.push_back({*first, *last});
+    offsets.push_back({*first, *last});
+  } else {
+    KRONIKA_ASSIGN(const auto time, ParseDateTime(value));
+    (option == "--since" ? times.first : times.last) = time;
+    if (times.last < times.first)
+      return Fail(ErrorCode::kInvalidArgument, "must not be earlier than --since", "--until");
   }
-  if (arguments.Has("--since")) {
-    KRONIKA_ASSIGN(out.times.first, ParseDateTime(arguments.Text("--since")));
-  }
-  if (arguments.Has("--until")) {
-    KRONIKA_ASSIGN(out.times.last, ParseDateTime(arguments.Text("--until")));
-  }
-  if (out.times.last < out.times.first)
-    return Fail(ErrorCode::kInvalidArgument, "must not be earlier than --since", "--until");
-  return out;
+  words.insert(fmt::format("{}{}", option, value));
+  return {};
 }
 
-Result<ReplayPlan> PlanReplay(const Arguments& arguments, const LetterChoice& choice,
-                              client::Cluster& cluster, OnSkippedTopic on_skipped) {
-  KRONIKA_ASSIGN(const auto from, FindDeadLetterTopic(arguments, cluster));
-  const std::string& group = arguments.Text("GROUP");
+Result<ReplayPlan> PlanReplay(const ReplayRequest& request, Cluster& cluster,
+                              OnSkippedTopic on_skipped) {
+  KRONIKA_ASSIGN(const auto from, FindDeadLetterTopic(request, cluster));
+  const LetterChoice& choice = request.choice;
+  const std::string& group = request.group;
   KRONIKA_ASSIGN(const auto targets, FindReplayTargets(group, choice, cluster));
   auto is_chosen = [group, choice, targets,
-                    on_skipped = std::move(on_skipped)](const client::DeadLetter& letter) {
+                    on_skipped = std::move(on_skipped)](const DeadLetter& letter) {
     if (letter.group != group || !choice.Includes(letter)) return false;
     if (targets.contains(letter.source.topic)) return true;
     on_skipped(letter.source.topic);
     return false;
   };
-  const std::set<std::string> words = SelectingWords(arguments);
   ReplayPlan out{.options = {.dead_letter_topic = from,
-                             .progress_group = ReplayProgressGroup(group, words),
+                             .progress_group = ReplayProgressGroup(group, choice.words),
                              .is_chosen = std::move(is_chosen),
-                             .selection = fmt::format("{}", fmt::join(words, "\n")),
-                             .from_beginning = arguments.Has("--again"),
-                             .trusts_copies = arguments.Has("--accept-loss")}};
+                             .selection = fmt::format("{}", fmt::join(choice.words, "\n")),
+                             .from_beginning = request.again,
+                             .trusts_copies = request.accepts_loss}};
   if (!out.options.from_beginning) {
     KRONIKA_ASSIGN(out.options.earlier, FindEarlierReplays(group, out.options, cluster));
   }
-  if (!arguments.Has("--accept-loss")) {
+  if (!request.accepts_loss) {
     KRONIKA_ASSIGN(out.loss, DescribeReplayLoss(targets, cluster));
   }
   return out;
 }
 
-}  // namespace kronika::cmd
+}  // namespace kronika::client

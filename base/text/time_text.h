@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 
-namespace kronika::cmd {
+namespace kronika {
 
 // "2026-11-21", "2026-11-21T17:05", with seconds, with ".5" of a second; behind it "Z", "+01:00" or
 // nothing, which is UTC. Milliseconds since 1970. kInvalidArgument.
@@ -17,4 +17,4 @@ Result<std::int64_t> ParseDateTime(std::string_view text);
 // "P1DT2H30M10S", each part optional, or "90s", "15m", "2h", "7d". Milliseconds. kInvalidArgument.
 Result<std::int64_t> ParseDuration(std::string_view text);
 
-}  // namespace kronika::cmd
+}  // namespace kronika

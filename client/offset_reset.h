@@ -9,24 +9,24 @@
 #include <vector>
 
 #include "client/consumer_groups.h"
-#include "cmd/cli/client_arguments.h"
-#include "cmd/cli/offset_planner.h"
+#include "client/offset_planner.h"
+#include "client/topic_choice.h"
 
-namespace kronika::cmd {
+namespace kronika::client {
 
 struct OffsetMove {
-  client::TopicPartition where;
+  TopicPartition where;
   std::optional<std::int64_t> from;
   std::int64_t to = 0;
 };
 
-bool IsChosen(const std::vector<TopicChoice>& choices, const client::TopicPartition& where);
+bool IsChosen(const std::vector<TopicChoice>& choices, const TopicPartition& where);
 // kInvalidArgument: it has members.
-Status RequireNoMembers(const client::GroupInfo& info);
+Status RequireNoMembers(const GroupInfo& info);
 // Sorted by partition. Without `choices`: of all topics that the group has offsets of, or
 // kNotFound.
-Result<std::vector<OffsetMove>> PlanReset(client::Coordinator& coordinator, client::GroupKind kind,
+Result<std::vector<OffsetMove>> PlanReset(Coordinator& coordinator, GroupKind kind,
                                           std::vector<TopicChoice> choices,
-                                          const SeekTarget& target, client::Moment deadline);
+                                          const SeekTarget& target, Moment deadline);
 
-}  // namespace kronika::cmd
+}  // namespace kronika::client

@@ -1,6 +1,6 @@
 // Kafka's client.properties: TLS and login, under Java's names or librdkafka's.
 //
-// Main thread; reads files that the properties name. No error quotes a value that may be secret.
+// Blocking: reads files that the properties name. No error quotes a value that may be secret.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ namespace kronika::client {
 struct RegistryEndpoint;  // client/registry/registry_transport.h
 }
 
-namespace kronika::cmd {
+namespace kronika::host {
 
 // A relative path in it means the file beside it, if one exists. kNotFound, kIo, kInvalidArgument.
 Result<config::Properties> ReadClientProperties(const std::string& path);
@@ -22,4 +22,4 @@ Result<client::Security> TakeSecurity(config::Properties& properties);
 // login is used only if a property says so. kInvalidArgument.
 Result<client::RegistryEndpoint> RegistryEndpointOf(config::Properties properties);
 
-}  // namespace kronika::cmd
+}  // namespace kronika::host

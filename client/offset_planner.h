@@ -12,7 +12,7 @@
 #include "client/admin/admin.h"
 #include "client/consumer_groups.h"
 
-namespace kronika::cmd {
+namespace kronika::client {
 
 struct SeekTarget {
   enum class To { kEarliest, kLatest, kCurrent, kOffset, kShift, kTime };
@@ -28,25 +28,25 @@ class OffsetPlanner {
   };
 
   // Without a deadline, each request gets the cluster's request timeout.
-  explicit OffsetPlanner(client::Cluster& cluster, std::optional<client::Moment> deadline = {})
+  explicit OffsetPlanner(Cluster& cluster, std::optional<Moment> deadline = {})
       : cluster_(cluster), deadline_(deadline) {}
 
   // The offset that `target` stands for, which may lie outside the log. `committed` is negative if
   // the group has no offset: kCurrent then means the end, and kShift fails with kInvalidArgument.
-  Result<Resolved> Resolve(const client::TopicPartition& where, const SeekTarget& target,
+  Result<Resolved> Resolve(const TopicPartition& where, const SeekTarget& target,
                            std::int64_t committed);
   // The nearest offset between the start and the end of the log.
-  Result<std::int64_t> Clamp(const client::TopicPartition& where, std::int64_t offset);
+  Result<std::int64_t> Clamp(const TopicPartition& where, std::int64_t offset);
   // `timestamp` may be kStartOfLog or kEndOfLog. The reference lasts as long as the planner.
-  const client::KnownOffsets& List(const std::string& topic, std::int64_t timestamp);
+  const KnownOffsets& List(const std::string& topic, std::int64_t timestamp);
 
  private:
-  Result<Resolved> ResolveTimestamp(const client::TopicPartition& where, std::int64_t timestamp);
-  Result<std::int64_t> OffsetAt(const client::TopicPartition& where, std::int64_t timestamp);
+  Result<Resolved> ResolveTimestamp(const TopicPartition& where, std::int64_t timestamp);
+  Result<std::int64_t> OffsetAt(const TopicPartition& where, std::int64_t timestamp);
 
-  client::Cluster& cluster_;
-  std::optional<client::Moment> deadline_;
-  std::map<std::pair<std::string, std::int64_t>, client::KnownOffsets> listed_;
+  Cluster& cluster_;
+  std::optional<Moment> deadline_;
+  std::map<std::pair<std::string, std::int64_t>, KnownOffsets> listed_;
 };
 
-}  // namespace kronika::cmd
+}  // namespace kronika::client

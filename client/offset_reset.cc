@@ -1,5 +1,5 @@
 // See offset_reset.h.
-#include "cmd/cli/offset_reset.h"
+#include "client/offset_reset.h"
 
 #include <algorithm>
 #include <set>
@@ -8,21 +8,17 @@
 #include "client/admin/admin.h"
 #include "client/share_groups.h"
 
-namespace kronika::cmd {
+namespace kronika::client {
 namespace {
-
-using client::CommittedOffsets;
-using client::Coordinator;
-using client::TopicPartition;
 
 // Fails unless all partitions of the topics have a leader.
 Result<std::set<TopicPartition>> PartitionsToReset(OffsetPlanner& planner,
                                                    const std::vector<TopicChoice>& choices) {
   std::set<TopicPartition> chosen;
   for (const auto& choice : choices) {
-    const client::KnownOffsets& starts = planner.List(choice.topic, client::kStartOfLog);
+    const KnownOffsets& starts = planner.List(choice.topic, kStartOfLog);
     if (starts.error) return std::unexpected(*starts.error);
-    const client::KnownOffsets& ends = planner.List(choice.topic, client::kEndOfLog);
+    const KnownOffsets& ends = planner.List(choice.topic, kEndOfLog);
     if (ends.error) return std::unexpected(*ends.error);
     for (const auto partition : choice.partitions) {
       if (starts.offsets.contains(partition) && ends.offsets.contains(partition)) continue;
@@ -61,21 +57,21 @@ bool IsChosen(const std::vector<TopicChoice>& choices, const TopicPartition& whe
   });
 }
 
-Status RequireNoMembers(const client::GroupInfo& info) {
+Status RequireNoMembers(const GroupInfo& info) {
   if (info.state == "Empty" || info.state == "Dead") return {};
   return Fail(ErrorCode::kInvalidArgument,
               "the group is " + info.state + ": its " + Plural(info.members.size(), "member") +
                   " must stop first",
-              client::NameOfGroup(info.kind, info.group));
+              NameOfGroup(info.kind, info.group));
 }
 
-Result<std::vector<OffsetMove>> PlanReset(Coordinator& coordinator, client::GroupKind kind,
+Result<std::vector<OffsetMove>> PlanReset(Coordinator& coordinator, GroupKind kind,
                                           std::vector<TopicChoice> choices,
-                                          const SeekTarget& target, client::Moment deadline) {
+                                          const SeekTarget& target, Moment deadline) {
   const auto is_moved = [&](const TopicPartition& where) {
     return choices.empty() || IsChosen(choices, where);
   };
-  KRONIKA_ASSIGN(auto committed, client::FetchGroupOffsets(coordinator, kind, deadline, is_moved));
+  KRONIKA_ASSIGN(auto committed, FetchGroupOffsets(coordinator, kind, deadline, is_moved));
   const bool is_relative =
       target.to == SeekTarget::To::kCurrent || target.to == SeekTarget::To::kShift;
   // A share group also lists the partitions that it has not begun. They would move to their ends.
@@ -94,4 +90,4 @@ Result<std::vector<OffsetMove>> PlanReset(Coordinator& coordinator, client::Grou
   return moves;
 }
 
-}  // namespace kronika::cmd
+}  // namespace kronika::client

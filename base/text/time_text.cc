@@ -1,5 +1,5 @@
 // Reading times; see time_text.h.
-#include "cmd/cli/terminal/time_text.h"
+#include "base/text/time_text.h"
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -8,7 +8,7 @@
 #include <chrono>
 #include <sstream>
 
-namespace kronika::cmd {
+namespace kronika {
 namespace {
 
 // A text that is read from the front; after the first mismatch nothing matches any more.
@@ -121,4 +121,4 @@ Result<std::int64_t> ParseDuration(std::string_view text) {
   return total;
 }
 
-}  // namespace kronika::cmd
+}  // namespace kronika

@@ -1,49 +1,17 @@
 // See health_view.h.
-#include "cmd/cli/health_view.h"
+#include "services/health/health_view.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
-#include "base/plural.h"
-#include "base/text/parse_number.h"
-#include "base/text/split.h"
 #include "client/admin/admin.h"
 #include "client/admin/moves.h"
-#include "cmd/cli/client_arguments.h"
 #include "metadata/configs/topic_configs.h"
 #include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/metadata.h"
 
-namespace kronika::cmd {
+namespace kronika::health {
 namespace {
-
-constexpr std::size_t kPartitionsTold = 3;
-
-bool BrokersMayBeTheCause(ErrorCode code) {
-  return code == ErrorCode::kUnavailable || code == ErrorCode::kTimedOut ||
-         code == ErrorCode::kNotLeader || code == ErrorCode::kIo;
-}
-
-void PrintNotice(const std::string& line) {
-  std::fprintf(stderr, "kronika: %s\n", line.c_str());
-}
-
-std::string NamesOf(const std::vector<HostPort>& brokers) {
-  std::string out;
-  for (const auto& broker : brokers) out += (out.empty() ? "" : ", ") + broker.Describe();
-  return out;
-}
-
-void TellPartitions(const Health& health) {
-  std::size_t told = 0;
-  for (const auto& each : health.partitions) {
-    if (each.writable || ++told > kPartitionsTold) continue;
-    PrintNotice(each.topic + "-" + std::to_string(each.partition) + ": " + each.text);
-  }
-  if (told > kPartitionsTold)
-    PrintNotice("and " + Plural(told - kPartitionsTold, "more partition"));
-}
 
 // What a partition on its way to other brokers is yet to get is not missing. A broker that it
 // waits for and that is not there is: one that a recovery gave up, say.
@@ -67,14 +35,7 @@ void ForgetAdded(client::Cluster& cluster, HealthView& view) {
   }
 }
 
-// Release 0.4.0 says only in words whose disk hangs.
-std::optional<std::int32_t> HangingInReleasedWarning(std::string_view text) {
-  if (TakePart(text, ' ') != "broker") return std::nullopt;
-  const auto broker = ParseWhole<std::int32_t>(TakePart(text, ' '));
-  return text.starts_with("serves no clients") ? broker : std::nullopt;
-}
-
-// Kafka's brokers, and Kronika's of earlier releases, tell of none.
+// Kafka's brokers report none.
 void AddCatchUpsAndWarnings(const kafka::DescribeLogDirsResponse& answer, HealthView& view) {
   for (const auto& each : answer.catch_ups)
     view.catch_ups.push_back({each.broker_id, each.partitions, each.bytes_left, each.seconds_left});
@@ -83,8 +44,6 @@ void AddCatchUpsAndWarnings(const kafka::DescribeLogDirsResponse& answer, Health
     if (!std::ranges::contains(lines, each.text)) lines.push_back(each.text);
     if (each.condition == "disk_shortage") view.shortages.emplace(each.broker_id, each.text);
     if (each.condition == "disk_hangs") view.hanging.emplace(each.broker_id, each.text);
-    if (const auto hanging = HangingInReleasedWarning(each.text); hanging && each.broker_id < 0)
-      view.hanging.emplace(*hanging, each.text);
   }
 }
 
@@ -134,7 +93,7 @@ Status AddDisksAndWarnings(client::Cluster& cluster, std::int32_t broker, Health
   return {};
 }
 
-// None where the brokers do not note it: Kafka's, and Kronika's before metadata version 6.
+// None from Kafka's brokers, which do not note it.
 std::set<std::string> WithDefaultReplicas(client::Cluster& cluster,
                                           const std::vector<std::string>& topics) {
   if (topics.empty()) return {};
@@ -209,25 +168,4 @@ HealthView LookAt(client::Cluster& cluster, client::ClusterInfo info,
   return view;
 }
 
-int TopicError(client::ClientOptions options, const std::string& topic, const Error& error) {
-  const int code = OperationError(error);
-  if (!BrokersMayBeTheCause(error.code)) return code;
-  options.metadata_timeout = std::min(options.metadata_timeout, kAnswerMax);
-  options.request_timeout = std::min(options.request_timeout, 2 * kAnswerMax);
-  // A new one: connections of the old one may be to brokers that have died since.
-  client::Cluster cluster(options);
-  auto info = cluster.Describe(std::vector{topic});
-  if (!info) {
-    PrintNotice("no broker is reachable at " + NamesOf(options.brokers) +
-                "; check the address and that the brokers are running");
-    return code;
-  }
-  const Health health = Judge(LookAt(cluster, std::move(*info), 0));
-  TellPartitions(health);
-  for (const auto broker : health.short_of_disk) PrintNotice(DiskAdvice(broker));
-  for (const std::string& line : health.dir_faults) PrintNotice(line);
-  for (const std::string& line : MissingAdvice(health)) PrintNotice(line);
-  return code;
-}
-
-}  // namespace kronika::cmd
+}  // namespace kronika::health

@@ -13,7 +13,7 @@
 #include "client/admin/data_dirs.h"
 #include "client/net/cluster.h"
 
-namespace kronika::cmd {
+namespace kronika::health {
 
 // A broker that is sent what it missed from the segments of leaders.
 using CatchUp = broker::api::BrokerCatchingUp;
@@ -93,4 +93,4 @@ std::vector<std::string> MissingAdvice(const Health& health);
 // Topics that have a replica which is not in sync: only there the number that must be matters.
 std::vector<std::string> TopicsInDoubt(const HealthView& view);
 
-}  // namespace kronika::cmd
+}  // namespace kronika::health

@@ -1,5 +1,5 @@
 // See client_properties.h.
-#include "cmd/cli/client_properties.h"
+#include "services/host/client_properties.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
@@ -19,7 +19,7 @@
 #include "config/jaas.h"
 #include "config/parts.h"
 
-namespace kronika::cmd {
+namespace kronika::host {
 namespace {
 
 namespace fs = std::filesystem;
@@ -432,4 +432,4 @@ Result<client::RegistryEndpoint> RegistryEndpointOf(Properties properties) {
   return out;
 }
 
-}  // namespace kronika::cmd
+}  // namespace kronika::host
