@@ -65,16 +65,14 @@ class Schema {
   virtual std::size_t SharedBytes() const { return 0; }
   // Builds what Validate() needs, unless that was done. Returns about how much memory it keeps.
   virtual std::size_t PrepareValidation() const { return 0; }
-  // Whether release 0.4 cannot parse the text that was given, or the canonical one.
-  virtual bool NeedsNewParser() const { return false; }
   // The canonical text without differences that have no meaning, such as the order of options.
   virtual std::string NormalizedText() const = 0;
   // What a registry stores when a client sends this schema.
   virtual std::string TextToStore(Normalization normalization) const {
     return normalization == Normalization::kNone ? canonical_text() : NormalizedText();
   }
-  // The same as release 0.4 stores it: with a JSON Schema's numbers as they were written, or
-  // without Protobuf's placeholders. Nothing if that makes no difference.
+  // The same with a JSON Schema's numbers as they were written, to find what release 0.4 stored.
+  // Nothing if that makes no difference.
   virtual std::optional<std::string> TextAsSpelled(Normalization) const { return std::nullopt; }
   // `stored` has the same format.
   virtual Likeness LikenessOf(const Schema& stored, Normalization normalization) const;

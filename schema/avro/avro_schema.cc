@@ -39,7 +39,6 @@ class AvroSchema final : public Schema {
   std::string NormalizedText() const override {
     return avro::SchemaText(*graph_, avro::TextForm::kNormalized);
   }
-  bool NeedsNewParser() const override { return graph_->uses_names_early; }
   Result<std::string> ResolvedText() const override { return avro::ResolvedSchemaText(*graph_); }
 
   Likeness LikenessOf(const Schema& stored, Normalization normalization) const override {

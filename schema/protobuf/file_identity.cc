@@ -120,13 +120,6 @@ std::string FileIdentity::TextToStore(Normalization normalization) const {
   return PrintProtoFile(file_, StyleToStore(normalization));
 }
 
-std::optional<std::string> FileIdentity::TextForOlderBrokers(Normalization normalization) const {
-  if (NumberingOfSender(normalization) == Numbering::kWithoutMaps ||
-      indexes_.Positions(Numbering::kDescriptor) == indexes_.Positions(Numbering::kWithoutMaps))
-    return std::nullopt;
-  return PrintProtoFile(file_, {.order = OrderFor(normalization), .entries = MapEntries::kImplied});
-}
-
 Likeness FileIdentity::LikenessOf(const FileIdentity& stored, Normalization normalization) const {
   const bool normalized = normalization != Normalization::kNone;
   const std::string& wanted = stored.Digest(normalized, PrintedOptions::kAll);

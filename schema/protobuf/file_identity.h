@@ -12,7 +12,6 @@
 #include <array>
 #include <cstdint>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -36,8 +35,6 @@ class FileIdentity {
 
   // For a schema that a client has sent; see Schema.
   std::string TextToStore(Normalization normalization) const;
-  // Instead of a text with placeholders, which release 0.4.0 takes for messages.
-  std::optional<std::string> TextForOlderBrokers(Normalization normalization) const;
   Likeness LikenessOf(const FileIdentity& stored, Normalization normalization) const;
 
  private:

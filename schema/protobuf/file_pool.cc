@@ -217,10 +217,7 @@ Result<FilePool> FilePool::Build(const ProtoSource& source, const ReferencedFile
   pb::FileDescriptorProto resolved;
   (*built)->CopyTo(&resolved);
   const std::string bytes = resolved.SerializePartialAsString();
-  layer->Add({.descriptor = *built,
-              .digest = ProtoDigest(bytes),
-              .bytes = bytes.size(),
-              .needs_new_parser = source.is_repaired});
+  layer->Add({.descriptor = *built, .digest = ProtoDigest(bytes), .bytes = bytes.size()});
   layer->Finish();
   return FilePool(std::move(layer), !numbers);
 }

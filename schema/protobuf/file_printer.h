@@ -30,7 +30,7 @@ enum class MapEntries : std::uint8_t {
   // An empty message keeps the place of each that precedes a message, and the maps follow all
   // messages. Where that is impossible, the entry is spelled out, which protoc refuses.
   kPlaceholders,
-  kImplied,  // in place only for protoc, as release 0.4.0 printed them
+  kImplied,  // in place only for protoc
   kLast,     // behind all messages, whose indexes change
 };
 

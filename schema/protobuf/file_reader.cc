@@ -70,11 +70,6 @@ Result<pb::FileDescriptorProto> ReadDescriptor(const std::string& bytes) {
               "the FileDescriptorProto has uninterpreted options; send the schema as text");
 }
 
-// The linked library lacks that message; see builtin_files.cc.
-bool ExtendsFeatureSet(const pb::FieldDescriptorProto& extension) {
-  return extension.extendee().ends_with("google.protobuf.FeatureSet");
-}
-
 void FindSpelledEntries(const pb::DescriptorProto& message, const std::string& scope,
                         std::set<std::string>& names) {
   const std::string name = scope.empty() ? message.name() : scope + "." + message.name();
@@ -104,9 +99,7 @@ Result<ProtoSource> ReadProtoFile(std::string_view text) {
   KRONIKA_TRY(CheckProtoFile(file));
   ProtoSource out{.declarations = {}, .form = {.is_text = !bytes}};
   out.form.has_placeholders = ReplacePlaceholders(file);
-  out.is_repaired = RepairProtoFile(file) || prepared.contains(kStandInMark) ||
-                    file.package().contains(kStandInMark) || repaired != prepared ||
-                    std::ranges::any_of(file.extension(), ExtendsFeatureSet);
+  RepairProtoFile(file);
   for (const auto& message : file.message_type())
     FindSpelledEntries(message, file.package(), out.form.spelled_entries);
   out.declarations = std::make_shared<pb::FileDescriptorProto>(std::move(file));

@@ -26,7 +26,6 @@ struct ProtoSource {
   // and options are not resolved yet.
   std::shared_ptr<pb::FileDescriptorProto> declarations;
   ProtoForm form = {};
-  bool is_repaired = false;
 };
 
 // Fails with kInvalidArgument, and names the line and column or the limit.

@@ -49,18 +49,16 @@ std::map<std::string, MapDeclaration> MapsOf(pb::DescriptorProto& message) {
 }
 
 // Confluent's normalization sorts negative values to the front.
-bool MoveZeroToFront(pb::EnumDescriptorProto& type) {
+void MoveZeroToFront(pb::EnumDescriptorProto& type) {
   auto& values = *type.mutable_value();
   const auto zero = std::ranges::find(values, 0, &pb::EnumValueDescriptorProto::number);
-  if (zero == values.end() || zero == values.begin()) return false;
+  if (zero == values.end()) return;
   for (auto at = static_cast<int>(zero - values.begin()); at > 0; --at)
     values.SwapElements(at, at - 1);
-  return true;
 }
 
-bool RepairMessage(pb::DescriptorProto& message, bool is_proto3) {
+void RepairMessage(pb::DescriptorProto& message, bool is_proto3) {
   const auto maps = MapsOf(message);
-  bool changed = false;
   std::set<std::string> names;
   std::set<std::string> folded_names;
   for (pb::FieldDescriptorProto& field : *message.mutable_field()) {
@@ -69,20 +67,17 @@ bool RepairMessage(pb::DescriptorProto& message, bool is_proto3) {
     if (folded_names.insert(FoldedName(field.name())).second) continue;
     if (!field.has_json_name()) field.set_json_name(DefaultJsonName(field.name()));
     *field.mutable_name() += StandInSuffix(field.number());
-    changed = true;
   }
   for (const auto& [name, map] : maps) {
     if (map.field == nullptr || EntryNameOf(*map.field) == name) continue;
     map.entry->set_name(EntryNameOf(*map.field));
     std::string& type_name = *map.field->mutable_type_name();
     type_name.replace(type_name.size() - name.size(), name.size(), map.entry->name());
-    changed = true;
   }
   for (pb::DescriptorProto& nested : *message.mutable_nested_type())
-    changed = RepairMessage(nested, is_proto3) || changed;
-  for (pb::EnumDescriptorProto& type : *message.mutable_enum_type())
-    changed = (is_proto3 && MoveZeroToFront(type)) || changed;
-  return changed;
+    RepairMessage(nested, is_proto3);
+  if (!is_proto3) return;
+  for (pb::EnumDescriptorProto& type : *message.mutable_enum_type()) MoveZeroToFront(type);
 }
 
 // Only entries behind the last message can leave their place without shifting one.
@@ -154,14 +149,12 @@ std::string RepairConfluentsText(std::string_view text) {
   return out;
 }
 
-bool RepairProtoFile(pb::FileDescriptorProto& file) {
+void RepairProtoFile(pb::FileDescriptorProto& file) {
   const bool is_proto3 = file.syntax() == "proto3";
-  bool changed = false;
   for (pb::DescriptorProto& message : *file.mutable_message_type())
-    changed = RepairMessage(message, is_proto3) || changed;
-  for (pb::EnumDescriptorProto& type : *file.mutable_enum_type())
-    changed = (is_proto3 && MoveZeroToFront(type)) || changed;
-  return changed;
+    RepairMessage(message, is_proto3);
+  if (!is_proto3) return;
+  for (pb::EnumDescriptorProto& type : *file.mutable_enum_type()) MoveZeroToFront(type);
 }
 
 std::string PlaceholderName(std::string_view entry_name) {

@@ -12,8 +12,8 @@
 namespace kronika::schema {
 
 // Gives similar proto3 fields their stand-ins (stand_in_names.h), names the entry of each map as
-// protoc does, and moves the zero of a proto3 enum to its front. Returns whether it changed any.
-bool RepairProtoFile(pb::FileDescriptorProto& file);
+// protoc does, and moves the zero of a proto3 enum to its front.
+void RepairProtoFile(pb::FileDescriptorProto& file);
 
 // Corrects what Confluent's printer writes and protoc cannot parse: a bytes field's default without
 // quotes, a large floating-point default as an integer, and an empty `extend` or `oneof`.

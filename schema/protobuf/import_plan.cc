@@ -91,8 +91,7 @@ ImportPlan::File ImportPlan::Find(const std::string& path) const {
     return file;
   }
   auto builtin = FindBuiltinFile(path);
-  if (!builtin)
-    return {.source = {.digest = "missing", .is_missing = true, .needs_new_parser = true}};
+  if (!builtin) return {.source = {.digest = "missing", .is_missing = true}};
   File file{.source = {.digest = "built in", .bytes = builtin->ByteSizeLong()}};
   file.imports.assign(builtin->dependency().begin(), builtin->dependency().end());
   for (const int index : builtin->public_dependency())

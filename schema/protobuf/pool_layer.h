@@ -22,10 +22,9 @@ inline constexpr const char* kRootFileName = "default";
 
 struct PoolFile {
   const pb::FileDescriptor* descriptor = nullptr;
-  std::string digest = {};        // equal only for files with equal declarations
-  std::size_t bytes = 0;          // of its serialized descriptor
-  bool is_missing = false;        // an empty file in place of an import that has no reference
-  bool needs_new_parser = false;  // see Schema::NeedsNewParser()
+  std::string digest = {};  // equal only for files with equal declarations
+  std::size_t bytes = 0;    // of its serialized descriptor
+  bool is_missing = false;  // an empty file in place of an import that has no reference
 };
 
 // By their OptionName().

@@ -121,15 +121,7 @@ class ProtobufSchema final : public Schema {
   }
   std::size_t SharedBytes() const override { return shares_imports_ ? import_bytes_ : 0; }
 
-  bool NeedsNewParser() const override {
-    return pool_.root().needs_new_parser ||
-           std::ranges::any_of(pool_.Imports(), &PoolFile::needs_new_parser);
-  }
-
   std::string NormalizedText() const override { return TextToStore(Normalization::kByConfig); }
-  std::optional<std::string> TextAsSpelled(Normalization normalization) const override {
-    return identity_.TextForOlderBrokers(normalization);
-  }
   std::string TextToStore(Normalization normalization) const override {
     return identity_.TextToStore(normalization);
   }

@@ -5,7 +5,6 @@
 
 #include "metadata/configs/schemas_topic.h"
 #include "metadata/configs/topic_configs.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::registry {
 namespace {
@@ -118,7 +117,7 @@ void Follower::BeginRound() {
   }
   const metadata::ImagePtr image = environment_.image();
   if (StateOfSchemasTopic(*image) == metadata::SchemasTopicState::kWritable ||
-      image->format_version < metadata::kVersionOfRights)
+      image->format_version == 0)
     return AskForEnd();
   const Instant deadline = scope_.Now() + kTopicRequestTimeout;
   environment_.confirmed_index(deadline, scope_.Guard([this, deadline](Result<Index> index) {

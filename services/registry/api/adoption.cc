@@ -6,7 +6,6 @@
 #include <set>
 
 #include "metadata/configs/schemas_topic.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/image.h"
 #include "services/registry/api/call.h"
 
@@ -46,12 +45,6 @@ ApiResult<AdoptionProblems> FindAdoptionProblems(Call& call) {
     if (std::string why = WhyUnsupported(config); !why.empty()) configs[subject] = std::move(why);
   });
   for (const auto& [subject, why] : configs) out.Add({subject, 0}, {}, "in the config, " + why);
-  const Status contexts_known = NeedsFormatVersion(call.image, metadata::kVersionOfContexts);
-  if (!contexts_known) {
-    for (const std::string_view context : call.state.NamedContexts())
-      out.Add({std::string(context), 0}, {},
-              "the context is read-only: " + contexts_known.error().text);
-  }
   std::set<ContextId> checked;
   for (const std::string_view name : call.state.SubjectNames(schema::kAnyContext, Showing::kAll)) {
     const auto versions = call.state.FindSubject(name)->List(Showing::kAll);

@@ -5,7 +5,6 @@
 
 #include "base/crc32c.h"
 #include "metadata/configs/schemas_topic.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/image.h"
 #include "schema/json_writer.h"
 #include "services/registry/api/routes.h"
@@ -133,16 +132,11 @@ ApiStatus PlanEffect(Call& call, Outcome& out) {
   // The broker has not read the cluster's first metadata record yet.
   if (call.image.format_version == 0)
     return Reject(Code::kBusy, "The broker is starting; retry later");
-  if (const Status known = NeedsFormatVersion(call.image, metadata::kVersionOfSchemas); !known)
-    return Reject(Code::kNotPermitted, "The registry cannot write yet: " + known.error().text);
   if (call.adopts_topic) {
     out.effect = Outcome::Effect::kAdoptTopic;
     return {};
   }
   KRONIKA_TRY(CheckTopicIsWritable(call.image));
-  const Status contexts_known = NeedsFormatVersion(call.image, metadata::kVersionOfContexts);
-  if (!contexts_known && (!call.context().empty() || call.refers_to_context))
-    return Reject(Code::kNotPermitted, "Contexts are read-only: " + contexts_known.error().text);
   const auto topic = call.image.FindTopic(metadata::kSchemasTopic);
   if (!topic) {
     out.effect = Outcome::Effect::kCreateTopic;

@@ -2,8 +2,7 @@
 //
 // Any thread. The paths, members and error codes are those of Confluent's Schema Registry API
 // reference. Invariants:
-// 1. Records are returned only if the topic is this registry's, which implies that all brokers know
-//    the conditional append (R8).
+// 1. Records are returned only if the topic is this registry's.
 // 2. They are valid only directly behind the records that the snapshot has seen (R1).
 // 3. They include the id watermarks whenever those change (R2, R3).
 #pragma once

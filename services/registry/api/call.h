@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "metadata/image/format_version.h"
+#include "metadata/image/image.h"
 #include "services/registry/api/query.h"
 #include "services/registry/api/rights.h"
 #include "services/registry/state/parsed_schemas.h"
@@ -40,7 +40,6 @@ struct Call {
   std::int32_t highest_id = 0;                   // new ids of the subject's context are above it
   std::vector<Change> changes = {};
   bool adopts_topic = false;
-  bool refers_to_context = false;  // by a reference or an alias into a named context
   // The response stands in for a closer match that a newer snapshot may have (R4).
   bool is_fallback = false;
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "metadata/image/format_version.h"
 #include "schema/json_writer.h"
 #include "schema/protobuf/protobuf_schema.h"
 
@@ -15,8 +14,6 @@ namespace {
 // Of the metadata and the rule set together, as JSON.
 constexpr std::size_t kAnnotationBytesMax = 256 << 10;
 constexpr std::size_t kIncompatibilitiesMax = 20;
-// From this metadata version, every broker reads the schemas that need the new parser.
-constexpr std::uint32_t kVersionOfNewParsers = 17;
 
 std::unexpected<ApiError> InvalidSchema(std::string_view why) {
   return Reject(Code::kInvalidSchema, fmt::format("Invalid schema: {}", why));
@@ -93,7 +90,6 @@ ApiStatus Candidate::ResolveReferences() {
     if (schema::WithoutContext(qualified).empty())
       return InvalidSchema(fmt::format("reference '{}' needs a subject", name));
     if (given_.context.empty()) target.subject = qualified;
-    if (schema::IsQualified(qualified)) call_->refers_to_context = true;
     const Subject* subject = call_->state.FindSubject(qualified);
     const Version* latest = subject != nullptr ? subject->Latest(Showing::kLive) : nullptr;
     if (target.version == kLatestVersion && latest != nullptr) target.version = latest->number;
@@ -110,10 +106,6 @@ void Candidate::Complete(const Version* latest) {
                 .metadata = given_.metadata,
                 .rule_set = given_.rule_set,
                 .context = given_.context};
-  spelled_text_ = parsed_->TextAsSpelled(normalization());
-  // An older broker would not find the schema under another spelling.
-  if (spelled_text_ && !NeedsFormatVersion(call_->image, metadata::kVersionOfContexts))
-    completed_.text = *spelled_text_;
   if (auto& references = completed_.references; normalize_) {
     std::ranges::sort(references, {}, &SchemaReference::name);
     references.erase(std::ranges::unique(references).begin(), references.end());
@@ -175,7 +167,7 @@ ApiResult<const Version*> Candidate::FindAmong(const std::vector<const Version*>
 
 ApiResult<const Version*> Candidate::FindBest(const std::vector<const Version*>& versions,
                                               schema::Likeness least) const {
-  const std::string& text = spelled_text_ ? *spelled_text_ : completed_.text;
+  const std::string text = parsed_->TextAsSpelled(normalization()).value_or(completed_.text);
   const bool is_whole = !schema::LosesProtobufOptions(*parsed_);
   for (const Version* each : versions) {
     const Content& stored = *each->content;
@@ -203,15 +195,6 @@ ApiResult<const Version*> Candidate::FindBest(const std::vector<const Version*>&
   return best;
 }
 
-ApiStatus Candidate::CheckAllBrokersParse() const {
-  const Status known = NeedsFormatVersion(call_->image, kVersionOfNewParsers);
-  if (known || !parsed_->NeedsNewParser()) return {};
-  return InvalidSchema(
-      "older brokers cannot parse a hyphen in the package, fields with similar names, -inf, an "
-      "import without a reference, or an Avro type that is used before its definition: " +
-      known.error().text);
-}
-
 ApiStatus Candidate::CheckAsNew() const {
   KRONIKA_TRY(CheckSize(completed_));
   for (const auto& [name, target] : given_.references) {
@@ -219,7 +202,6 @@ ApiStatus Candidate::CheckAsNew() const {
     return InvalidSchema(
         fmt::format("reference '{}' names {}, which is deleted", name, Describe(target)));
   }
-  KRONIKA_TRY(CheckAllBrokersParse());
   // A text that has lost an option would get the id of another schema.
   if (config_["validateNewSchemas"] == Json::Bool(false) && !schema::LosesProtobufOptions(*parsed_))
     return {};

@@ -3,7 +3,6 @@
 // Pure; the thread of its call.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,8 +28,6 @@ class Candidate {
   // The newest of those `versions` that are most like this schema; null if none reaches `least`.
   ApiResult<const Version*> FindAmong(const std::vector<const Version*>& versions,
                                       schema::Likeness least = schema::Likeness::kEquivalent) const;
-  // Fails if the metadata version still allows brokers that could not parse the schema.
-  ApiStatus CheckAllBrokersParse() const;
   // The checks that apply only to new schemas.
   ApiStatus CheckAsNew() const;
   // Why the subject's level does not let it follow `versions`, newest first; empty if it does.
@@ -55,7 +52,6 @@ class Candidate {
   bool normalize_;
   Content given_;
   Content completed_;
-  std::optional<std::string> spelled_text_;  // Schema::TextAsSpelled()
   SchemaPtr parsed_;
 };
 

@@ -99,7 +99,6 @@ Response Import(Call& call, const Candidate& candidate, const Wanted& wanted) {
         Code::kNotPermitted,
         fmt::format("Subject '{}' is in IMPORT mode, so a new schema needs an 'id'", call.subject));
   }
-  KRONIKA_TRY(candidate.CheckAllBrokersParse());
   Content content = candidate.given();
   content.Seal();
   const ContextId id{content.context, *wanted.id};

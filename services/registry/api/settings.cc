@@ -63,7 +63,6 @@ ApiStatus CheckAlias(Call& call, std::string_view alias) {
   if (schema::WithoutContext(target).empty() || ContextOf(target) == schema::kAnyContext ||
       ContextOf(target) == schema::kGlobalContext)
     return Reject(Code::kInvalidConfig, "'alias' must name a subject");
-  call.refers_to_context = schema::IsQualified(target);
   return call.rights.Require(metadata::Operation::kAlterConfigs, target);
 }
 

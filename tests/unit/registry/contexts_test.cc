@@ -11,8 +11,6 @@ namespace {
 
 class RegistryContexts : public RegistryWorld {
  protected:
-  RegistryContexts() { image.format_version = metadata::kVersionOfContexts; }
-
   static std::string NeedsPart(std::string_view subject) {
     return fmt::format(R"("references":[{{"name":"Part","subject":"{}","version":1}}])", subject);
   }
@@ -166,25 +164,6 @@ TEST_F(RegistryContexts, R6AnUnreadableRecordKeepsItsIdInItsContext) {
   EXPECT_EQ(Register(":.a:x", Fixed(1)), 8);
   EXPECT_EQ(Member("version"), "2");
   EXPECT_EQ(Register("x", Fixed(1)), 1);
-}
-
-TEST_F(RegistryContexts, R8TheyAreOnlyServedUntilAllBrokersKnowThem) {
-  Append({SchemaKey(":.a:part", 1), BodyOf(Fixed(1), R"("id":4)")});
-  image.format_version = metadata::kVersionOfContexts - 1;
-  EXPECT_EQ(Get("/contexts/.a/schemas/ids/4/schema"), Fixed(1));
-  EXPECT_EQ(Register(":.a:part", Fixed(1)), 4);
-  EXPECT_EQ(Register(":.a:new", Fixed(2)), 42205);
-  EXPECT_EQ(Register("w", whole, NeedsPart(":.a:part")), 42205);
-  EXPECT_EQ(Ask("PUT", "/config/w", R"({"alias":":.a:part"})"), "42205");
-  EXPECT_EQ(Ask("PUT", "/config/:.__GLOBAL:", R"({"compatibility":"NONE"})"), "42205");
-  EXPECT_EQ(Ask("DELETE", "/subjects/:.a:part"), "42205");
-  EXPECT_EQ(log.size(), 1u);
-  Get("/kronika/adoption");
-  EXPECT_EQ(Member("problemCount"), "1");
-  image.format_version = metadata::kVersionOfContexts;
-  Get("/kronika/adoption");
-  EXPECT_EQ(Member("problemCount"), "0");
-  EXPECT_EQ(Register(":.a:new", Fixed(2)), 5);
 }
 
 TEST_F(RegistryContexts, ClearingOneLeavesTheOthers) {

@@ -10,8 +10,6 @@ namespace {
 
 class RegistryIdentity : public RegistryWorld {
  protected:
-  RegistryIdentity() { image.format_version = metadata::kVersionOfContexts; }
-
   // The version, or the error code.
   int Find(const std::string& subject, std::string_view text, std::string_view more = {}) {
     const std::string code = Ask("POST", "/subjects/" + subject, BodyOf(text, more));
@@ -83,18 +81,9 @@ TEST_F(RegistryIdentity, TheSpellingOfAnExponentMakesNoNewJsonSchema) {
   EXPECT_EQ(Find("old?normalize=true", R"({"minimum":0.000001,"type":"number"})", json), 1);
 }
 
-TEST_F(RegistryIdentity, NumbersStayAsTheyAreSpelledWhileOlderBrokersMayRun) {
-  image.format_version = metadata::kVersionOfContexts - 1;
-  ASSERT_EQ(Register("a", R"({ "minimum": 1e-6 })", json), 1);
-  EXPECT_EQ(Member("schema"), R"({"minimum":1e-6})");
-}
-
-TEST_F(RegistryIdentity, ATypeIsUsedBeforeItsDefinitionOnlyOnceAllBrokersParseThat) {
+TEST_F(RegistryIdentity, ATypeMayBeUsedBeforeItsDefinition) {
   const std::string early = AvroRecord(
       R"({"name":"home","type":"Address"},{"name":"work","type":)" + address + "}", "Customer");
-  image.format_version = metadata::kVersionOfContexts - 1;
-  EXPECT_EQ(Register("a", early), 42201);
-  image.format_version = metadata::kVersionOfContexts;
   EXPECT_EQ(Register("a", early), 1);
   EXPECT_EQ(Member("schema"), Customer(address));
 }

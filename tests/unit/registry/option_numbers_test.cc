@@ -16,7 +16,6 @@ class RegistrySharedNumbers : public RegistryWorld {
   static constexpr std::string_view kNumberInN = "\x90\xb5\x18\2";         // (a.n) = 2
 
   RegistrySharedNumbers() {
-    image.format_version = 17;
     const std::string extend =
         "import 'google/protobuf/descriptor.proto'; extend google.protobuf.FileOptions";
     Register("a",

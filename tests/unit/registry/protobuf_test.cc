@@ -56,8 +56,6 @@ std::string DescriptorOf(std::string_view text) {
 
 class RegistryProtobuf : public RegistryWorld {
  protected:
-  RegistryProtobuf() { image.format_version = 17; }
-
   // These return the id, or the error code.
   int Add(std::string_view text, const std::string& query = "", const std::string& subject = "s") {
     return IdOf(Ask("POST", "/subjects/" + subject + "/versions" + query, BodyOf(text, kProtobuf)));
@@ -277,12 +275,6 @@ TEST_F(RegistryProtobuf, APlaceholderThatIsNoLongerInOurOrderIsAMessage) {
   EXPECT_EQ(Add(Order(kLabels, kCreated)), 2) << "which may be removed";
 }
 
-TEST_F(RegistryProtobuf, PlaceholdersWaitForTheMetadataVersion) {
-  image.format_version = 16;
-  EXPECT_EQ(Add(Order(kLabels, kCreated)), 1);
-  EXPECT_EQ(IndexInText(1), 0);
-}
-
 TEST_F(RegistryProtobuf, ANormalizedTextCountsAsItsSenderDoes) {
   EXPECT_EQ(Add(JavasOrder(), "?normalize=true"), 1);
   EXPECT_EQ(IndexInText(1), 0);
@@ -380,14 +372,8 @@ TEST_F(RegistryProtobuf, CodeThatWasGeneratedFromTheServedTextFindsIt) {
   EXPECT_EQ(Find(sent, "?normalize=true"), 1);
 }
 
-TEST_F(RegistryProtobuf, WhatAnOlderBrokerCannotParseWaitsForTheMetadataVersion) {
+TEST_F(RegistryProtobuf, WhatOnlyConfluentsParserReadsIsRegistered) {
   const std::string texts[] = {"package a-b;", "import 'x';", Order("bool a = 1; bool __a = 2;")};
-  image.format_version = 16;
-  for (const std::string& text : texts) EXPECT_EQ(Add(text), 42201) << text;
-  EXPECT_TRUE(Member("message").contains("kronika cluster upgrade"));
-  Set("/mode/imported", R"({"mode":"IMPORT"})");
-  EXPECT_EQ(Register("imported", texts[0], fmt::format(R"({},"id":9)", kProtobuf)), 42201);
-  image.format_version = 17;
   int id = 0;
   for (const std::string& text : texts) {
     ++id;

@@ -6,8 +6,8 @@
 #include <map>
 
 #include "metadata/configs/schemas_topic.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/image.h"
+#include "metadata/image/records.h"
 #include "schema/json_writer.h"
 #include "services/registry/api/api.h"
 
@@ -33,7 +33,7 @@ inline std::string SchemaKey(std::string_view subject, int version) {
 class RegistryWorld : public testing::Test {
  protected:
   RegistryWorld() {
-    image.format_version = metadata::kVersionOfSchemas;
+    image.format_version = metadata::kFormatVersion;
     topic.name = metadata::kSchemasTopic;
     topic.id.bytes[0] = 1;
     topic.configs = {{std::string(metadata::kSchemaRegistryConfig), "true"}};

@@ -161,13 +161,10 @@ TEST_F(RegistryRules, AnUnreadableRecordKeepsItsIdAndVersion) {
   EXPECT_EQ(state.unreadable_count(), 1u);
 }
 
-TEST_F(RegistryRules, NothingIsWrittenBeforeAllBrokersKnowTheCondition) {
+TEST_F(RegistryRules, TheFirstWriteCreatesTheTopic) {
   image.topic_names.Erase(topic.name);
   Register("a", R"("int")");
   EXPECT_EQ(outcome.effect, Outcome::Effect::kCreateTopic);
-  image.format_version = metadata::kVersionOfSchemas - 1;
-  EXPECT_EQ(Register("a", R"("int")"), 42205);
-  EXPECT_EQ(outcome.effect, Outcome::Effect::kNone);
 }
 
 TEST_F(RegistryRules, ABrokerWithoutMetadataAsksForARetry) {
@@ -248,7 +245,6 @@ TEST_F(RegistryRights, AWriterCannotChooseAnIdInImportMode) {
 }
 
 TEST_F(RegistryRights, ASubjectInAContextTakesTheAclsOfItsTopic) {
-  image.format_version = metadata::kVersionOfContexts;
   image.rights = metadata::RightsMode::kOff;
   ASSERT_EQ(Register(":.hr:secret-value", R"("long")"), 1);
   Set("/config/:.eu:", R"({"compatibility":"FULL"})");

@@ -297,8 +297,7 @@ extend A {}
 TEST(ProtobufSchemaTest, AFileCanDeclareTheFeaturesOfALanguage) {
   const auto schema = Read(R"(import "google/protobuf/descriptor.proto"; message Mine {}
                               extend google.protobuf.FeatureSet { optional Mine mine = 9995; })");
-  ASSERT_TRUE(schema) << TextOf(schema);
-  EXPECT_TRUE((*schema)->NeedsNewParser());
+  EXPECT_TRUE(schema) << TextOf(schema);
 }
 
 TEST(ProtobufSchemaTest, ANameOfAnImportCannotBeDeclaredAgain) {
