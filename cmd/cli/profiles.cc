@@ -168,14 +168,9 @@ Status WriteProfile(const std::string& name, const Profile& profile) {
   KRONIKA_ASSIGN(const auto file, FileOf(name));
   kafka::JsonText json;
   json.BeginObject();
-  for (const auto& kind : kKinds) {
+  for (const auto& kind : {kKinds[0], kKinds[1], kRegistryKind}) {
     KRONIKA_TRY(CheckAddress(kind, profile.*kind.field, std::string(kind.option)));
     AddField(json, kind.key, profile.*kind.field);
-  }
-  // Only if it is set, so that older releases can still read the other profiles.
-  if (!profile.registry.empty()) {
-    KRONIKA_TRY(CheckAddress(kRegistryKind, profile.registry, std::string(kRegistryKind.option)));
-    AddField(json, kRegistryKind.key, profile.registry);
   }
   if (!profile.command_config.empty()) {
     AddField(json, "command_config", profile.command_config);

@@ -13,7 +13,6 @@
 #include "client/admin/topic_changes.h"
 #include "metadata/configs/share_settings.h"
 #include "metadata/configs/topic_configs.h"
-#include "metadata/image/format_version.h"
 #include "services/backup/cleanup_forecast.h"
 #include "services/backup/load.h"
 #include "services/backup/migration/copy_check.h"
@@ -34,16 +33,15 @@ constexpr std::string_view kMessageBytes = "max.message.bytes";
 // They end in one entry of the metadata log, all or none.
 constexpr std::size_t kTopicsEndedAtOnce = 500;
 
-Status CheckVersion(Cluster& cluster, std::uint32_t needed, std::string_view other_way = "") {
+// The target may be Kafka, or an older Kronika, whose versions lack some of what a backup holds.
+Status CheckVersion(Cluster& cluster) {
+  constexpr std::int16_t kVersionMin = 17;
   KRONIKA_ASSIGN(const auto versions, client::DescribeVersions(cluster));
-  const auto is_enough = [&](const auto& each) {
-    return std::cmp_greater_equal(each.runs, needed);
-  };
-  if (std::ranges::any_of(versions, is_enough)) return {};
-  return Fail(ErrorCode::kUnsupported,
-              fmt::format("a restore needs Kronika with metadata version {}: upgrade every broker, "
-                          "then run `kronika cluster upgrade`{}",
-                          needed, other_way));
+  if (std::ranges::any_of(versions, [](const auto& each) { return each.runs >= kVersionMin; }))
+    return {};
+  return Fail(
+      ErrorCode::kUnsupported,
+      fmt::format("a restore needs Kronika with metadata version {} or later", kVersionMin));
 }
 
 // A restore sets max.message.bytes temporarily, so the inherited value is returned for it.
@@ -311,8 +309,7 @@ Status CheckDifferences(Cluster& cluster, const Contents& contents,
 // Step 1. Takes the settings out of `contents` where they are not restored.
 Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents,
                                        RestoreChoices& choices, Watcher& watcher) {
-  KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfRestore));
-  KRONIKA_TRY(DropValidationIfUnsupported(cluster, contents, watcher));
+  KRONIKA_TRY(CheckVersion(cluster));
   KRONIKA_ASSIGN(const auto info, cluster.Describe(std::nullopt));
   std::set<std::string> others;
   for (const auto& topic : info.topics) {
@@ -339,14 +336,6 @@ Result<std::vector<TopicRestore>> Plan(Cluster& cluster, Contents& contents,
     for (const StoredLog& log : topic.partitions) offsets += log.end - log.start;
   }
   if (!others.empty()) KRONIKA_TRY(KeepOnlyConfigsOfNewShareGroups(cluster, contents, watcher));
-  if (contents.NeedsShareGroups()) {
-    const bool topics_need_them = Contents{.topics = contents.topics}.NeedsShareGroups();
-    KRONIKA_TRY(CheckVersion(
-        cluster, metadata::kVersionOfShareGroups,
-        topics_need_them ? "" : "; or omit the groups, share groups among them, with --no-groups"));
-  }
-  if (contents.settings.HasQuotasOrGroupConfigs())
-    KRONIKA_TRY(CheckVersion(cluster, metadata::kVersionOfQuotas));
   KRONIKA_TRY(PlanAclsWhileRightsAreOff(cluster, contents.settings, choices, watcher));
   if (!contents.settings.users.empty()) KRONIKA_TRY(CheckRightToRestoreUsers(cluster));
   KRONIKA_TRY(CheckRightsToRestore(cluster, contents, watcher));

@@ -10,8 +10,4 @@ namespace kronika::backup {
 void WarnIfSchemasAreNotRestored(client::Cluster& cluster, const Contents& all,
                                  const RestoreChoices& choices, Watcher& watcher);
 
-// Removes the topics' validation configs, with a warning, if the cluster's metadata version lacks
-// them.
-Status DropValidationIfUnsupported(client::Cluster& cluster, Contents& contents, Watcher& watcher);
-
 }  // namespace kronika::backup

@@ -8,20 +8,6 @@
 #include "metadata/configs/topic_configs.h"
 
 namespace kronika::backup {
-namespace {
-
-// Of the configs of groups, topics and brokers.
-constexpr std::string_view kShareConfigPrefixes[] = {"errors.deadletterqueue.", "kronika.delivery.",
-                                                     "kronika.share.", "share."};
-
-bool HasShareConfig(const ConfigMap& configs) {
-  return std::ranges::any_of(kShareConfigPrefixes, [&](std::string_view prefix) {
-    const auto found = configs.lower_bound(prefix);
-    return found != configs.end() && found->first.starts_with(prefix);
-  });
-}
-
-}  // namespace
 
 void StoredTopic::Reconfigure(const ConfigMap& changes) {
   for (const auto& [config, value] : changes) configs[config] = value;
@@ -53,12 +39,6 @@ void Contents::AddUnreadPartitions() {
         offsets.insert({{topic, number}, {.offset = 0}});
     }
   }
-}
-
-bool Contents::NeedsShareGroups() const {
-  const auto of_owner = [](const auto& each) { return HasShareConfig(each.second); };
-  return !share_groups.empty() || std::ranges::any_of(settings.group_configs, of_owner) ||
-         std::ranges::any_of(topics, &HasShareConfig, &StoredTopic::configs);
 }
 
 }  // namespace kronika::backup

@@ -87,8 +87,6 @@ struct Settings {
   std::map<std::string, ConfigMap> group_configs = {};
   client::Quotas quotas = {};
   bool operator==(const Settings&) const = default;
-
-  bool HasQuotasOrGroupConfigs() const { return !quotas.empty() || !group_configs.empty(); }
 };
 
 inline void EraseAccessConfigs(ConfigMap& configs) {
@@ -121,8 +119,6 @@ struct Contents {
   // A share group reads a partition that was added to its topic from the beginning. A restored
   // group would not know that it was added, and so gets the start offset 0 there.
   void AddUnreadPartitions();
-  // Whether it has share groups, or configs that came with them.
-  bool NeedsShareGroups() const;
 };
 
 }  // namespace kronika::backup

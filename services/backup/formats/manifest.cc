@@ -17,9 +17,7 @@
 namespace kronika::backup {
 namespace {
 
-// Format 2 adds quotas and the configs of groups, format 3 share groups and their configs, and
-// format 4 the members of user groups. A backup has the lowest format that holds it, so that
-// earlier programs read it.
+// The earlier formats only lack some kinds of line, so one parser reads them all.
 constexpr int kVersion = 4;
 constexpr std::string_view kMagic = "kronika-backup";
 constexpr int kHex = 16;
@@ -194,12 +192,6 @@ class Parser {
   Contents out_;
 };
 
-int FormatOf(const Contents& contents) {
-  if (std::ranges::any_of(contents.settings.acls, metadata::IsMembership)) return 4;
-  if (contents.NeedsShareGroups()) return 3;
-  return contents.settings.HasQuotasOrGroupConfigs() ? 2 : 1;
-}
-
 std::string PathOfManifest(const std::string& folder) {
   return folder + "/manifest";
 }
@@ -234,7 +226,7 @@ std::string TakeText(Words& words) {
 }
 
 std::string EncodeManifest(const Contents& contents) {
-  std::string out = fmt::format("{} {}\ncluster {} {}\n", kMagic, FormatOf(contents),
+  std::string out = fmt::format("{} {}\ncluster {} {}\n", kMagic, kVersion,
                                 Escaped(contents.cluster_id), contents.taken_ms);
   AddSettings(out, contents.settings);
   for (const StoredTopic& topic : contents.topics) AddTopic(out, topic);

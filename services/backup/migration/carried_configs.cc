@@ -50,7 +50,7 @@ void AdaptEmptyPolicy(StoredTopic& topic, Differences& out) {
 }
 
 // Confluent's tools may set the validation configs on topics that do not validate. Such a topic
-// must not need a newer metadata version for them, or fail for a strategy that is unknown here.
+// must not fail for a strategy that is unknown here.
 void AdaptSchemaConfigs(StoredTopic& topic, Differences& out) {
   if (topic.name != metadata::kSchemasTopic)
     topic.configs.erase(std::string(metadata::kSchemaRegistryConfig));

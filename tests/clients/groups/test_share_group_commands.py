@@ -1,20 +1,15 @@
 """`kronika group`, `kronika backup` and `kronika restore` with share groups."""
 
 import json
-import shutil
 import sys
-import tarfile
 import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import backups
 import results
-import wire
 from cluster import PEER_IS_KAFKA, SMALL_JOURNAL, ClusterTest, Kronika
 from members import ShareWorker
-from process import ROOT
-from schemas import APIS
 
 DEAD_LETTERS = "errors.deadletterqueue.topic.name"
 
@@ -43,17 +38,12 @@ class ShareGroupCommands(ClusterTest):
         self.rows(f"group reset-offsets {name} --share --topic {name} --to-earliest")
         return name
 
-    def target(self, sample=None, **settings):
+    def target(self, **settings):
         """Another cluster, of one broker."""
         folder = self.folder / self.topic("target")
         folder.mkdir()
         target = Kronika(1, self.SETTINGS | settings, folder)
         self.addCleanup(target.stop)
-        if sample:
-            target.found()
-            shutil.rmtree(target.data(0))
-            with tarfile.open(sample) as files:
-                files.extractall(target.data(0).parent)
         target.start()
         return target
 
@@ -200,15 +190,6 @@ class ShareGroupCommands(ClusterTest):
         restored.accept(0, 1, 2, 3, 4)
         self.assertEqual([(5, 0), (0, 5)], self.positions(name, target))
         self.assertIn("the group has active members: stop them", self.refused(f"restore {folder} --topic {name}=again", target))
-
-        old = self.target(ROOT / "tests" / "released" / "one-broker-version-3.tar.xz")
-        with wire.Connection(old.port(0)) as connection:
-            update = {"feature": "kronika.metadata.version", "max_version_level": 10, "upgrade_type": 1}
-            self.assertEqual(0, APIS["UpdateFeatures"].ask(connection, timeout_ms=30_000, feature_updates=[update])["error_code"])
-        self.assertRegex(self.refused(f"restore {folder} --topic {name}", old), "version 11.*`kronika cluster upgrade`.*--no-groups")
-        self.assertRegex(self.refused(f"restore {folder} --no-groups", old), "version 11.*`kronika cluster upgrade`(?!.*--no-groups)")
-        self.assertEqual(["orders"], [each["name"] for each in self.rows("topic list", old)])
-        self.rows(f"restore {folder} --topic {name} --no-groups", old)
 
 
 if __name__ == "__main__":

@@ -58,9 +58,15 @@ TEST_F(BackupFiles, TheRestoredAclsDecideWhetherEnforcingLocksOut) {
   EXPECT_EQ(risk("User:alice", "10.0.0.0/8", false), kPossible);
 }
 
+std::string InFormat4(const std::string& folder) {
+  const std::string text = ReadText(folder + "/manifest", 1 << 20).value();
+  const std::size_t second_line = text.find('\n');
+  return Summed("kronika-backup 4" + text.substr(second_line, text.rfind("end ") - second_line));
+}
+
 TEST_F(BackupFiles, TheSampleOfFormat1IsReadAndWrittenAlike) {
   const Contents sample = ReadManifest(kSample).value();
-  EXPECT_EQ(EncodeManifest(sample), ReadText(kSample + "/manifest", 1 << 20).value());
+  EXPECT_EQ(EncodeManifest(sample), InFormat4(kSample));
   EXPECT_EQ(sample.settings.configs.at(kAllBrokers).at("kronika.rights"), "enforce");
   EXPECT_EQ(sample.settings.acls.begin()->principal, "User:CN=my app");
   EXPECT_TRUE(MatchesPassword(sample.settings.users.at(0).verifier, Secret("sample")));
@@ -75,7 +81,7 @@ TEST_F(BackupFiles, TheSampleOfFormat1IsReadAndWrittenAlike) {
 TEST_F(BackupFiles, TheSampleOfFormat2IsReadAndWrittenAlike) {
   const std::string folder = "tests/released/backup-2";
   const Contents sample = ReadManifest(folder).value();
-  EXPECT_EQ(EncodeManifest(sample), ReadText(folder + "/manifest", 1 << 20).value());
+  EXPECT_EQ(EncodeManifest(sample), InFormat4(folder));
   EXPECT_EQ(sample.settings.group_configs.at("billing 100%").at("consumer.session.timeout.ms"),
             "50000");
   EXPECT_EQ(sample.settings.quotas,
@@ -87,7 +93,7 @@ TEST_F(BackupFiles, TheSampleOfFormat2IsReadAndWrittenAlike) {
 TEST_F(BackupFiles, TheSampleOfFormat3IsReadAndWrittenAlike) {
   const std::string folder = "tests/released/backup-3";
   const Contents sample = ReadManifest(folder).value();
-  EXPECT_EQ(EncodeManifest(sample), ReadText(folder + "/manifest", 1 << 20).value());
+  EXPECT_EQ(EncodeManifest(sample), InFormat4(folder));
   EXPECT_EQ(sample.share_groups.at("workers 100%").at({"jobs", 0}).offset, 7);
   EXPECT_TRUE(sample.groups.empty());
 }
@@ -95,27 +101,9 @@ TEST_F(BackupFiles, TheSampleOfFormat3IsReadAndWrittenAlike) {
 TEST_F(BackupFiles, TheSampleOfFormat4IsReadAndWrittenAlike) {
   const std::string folder = "tests/released/backup-4";
   const Contents sample = ReadManifest(folder).value();
-  EXPECT_EQ(EncodeManifest(sample), ReadText(folder + "/manifest", 1 << 20).value());
+  EXPECT_EQ(EncodeManifest(sample), InFormat4(folder));
   EXPECT_TRUE(sample.settings.acls.contains(metadata::Membership("night shift", "User:alice")));
   EXPECT_EQ(sample.settings.acls.begin()->host, "10.1.0.0/16");
-}
-
-TEST_F(BackupFiles, OnlyWhatCameWithShareGroupsNeedsFormat3) {
-  const auto format = [](const Contents& contents) { return EncodeManifest(contents).at(15); };
-  Contents plain{.topics = {{.name = "t", .configs = {{"segment.ms", "1"}}}}};
-  EXPECT_EQ(format(plain), '1');
-  plain.share_groups["g"][{"t", 0}].offset = 1;
-  EXPECT_EQ(format(plain), '3');
-  for (const auto& config : metadata::GroupConfigs()) {
-    Contents contents;
-    contents.settings.group_configs["g"].emplace(config.name, "1");
-    // Programs that do not know streams.* skip them with a warning, and lose no records by that.
-    const bool of_members =
-        config.name.starts_with("consumer.") || config.name.starts_with("streams.");
-    EXPECT_EQ(format(contents), of_members ? '2' : '3') << config.name;
-  }
-  for (const char* name : {"errors.deadletterqueue.group.enable", "kronika.delivery.headers"})
-    EXPECT_EQ(format({.topics = {{.name = "t", .configs = {{name, "true"}}}}}), '3') << name;
 }
 
 TEST_F(BackupFiles, NoByteOfAManifestChangesUnnoticed) {
