@@ -83,9 +83,7 @@ Result<std::int16_t> TransactionVersion(Cluster& cluster) {
   for (const auto& api : answer.api_keys) {
     if (api.api_key == static_cast<std::int16_t>(kafka::ApiKey::kEndTxn)) return std::int16_t{1};
   }
-  return Fail(ErrorCode::kUnsupported,
-              "this cluster does not support transactions yet; upgrade every broker, then run "
-              "`kronika cluster upgrade`");
+  return Fail(ErrorCode::kUnsupported, "this cluster does not support transactions");
 }
 
 Result<std::vector<TransactionInfo>> ListTransactions(Cluster& cluster,

@@ -168,7 +168,7 @@ bool HasDelegationTokensEnabled(Cluster& cluster) {
 Result<Acls> DescribeAcls(Cluster& cluster, const metadata::AclFilter& filter) {
   kafka::DescribeAclsRequest request;
   SetFilter(request, filter);
-  request.with_memberships = filter.with_memberships;  // Kafka and earlier releases ignore it
+  request.with_memberships = filter.with_memberships;  // Kafka ignores it
   KRONIKA_ASSIGN(const auto answer, cluster.CallAny(request));
   KRONIKA_TRY(CheckPart(answer, "ACLs"));
   Acls out;

@@ -71,8 +71,8 @@ Status ReadConnections(Cluster& cluster, std::int32_t broker, std::size_t count_
     KRONIKA_ASSIGN(const auto page, cluster.CallAt(broker, request));
     KRONIKA_TRY(CheckPart(page, where));
     if (page.next_connections_from < 0) {
-      return Fail(ErrorCode::kUnsupported,
-                  "it does not list its clients; that needs Kronika 0.4.0 or later", where);
+      return Fail(ErrorCode::kUnsupported, "it does not list its clients; only Kronika does",
+                  where);
     }
     for (const ListedConnection& each : page.connections) sums.Add(broker, each);
     count += page.connections.size();

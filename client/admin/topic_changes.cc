@@ -33,7 +33,7 @@ Result<HiddenAfterwards> Ask(Cluster& cluster, kafka::DeleteTopicsRequest reques
   request.list_hidden = true;
   KRONIKA_ASSIGN(auto answer, cluster.CallAny(request));
   KRONIKA_TRY(CheckParts(answer.responses, "topic " + name));
-  HiddenAfterwards out{.changed = {}, .terms = {{}, answer.grace_ms, answer.keeps_none}};
+  HiddenAfterwards out{.changed = {}, .terms = {{}, answer.grace_ms}};
   if (!answer.responses.empty()) out.changed = answer.responses.front().topic_id;
   for (const auto& each : answer.hidden_topics)
     out.terms.hidden.push_back(
@@ -63,7 +63,6 @@ Result<std::vector<HiddenTopic>> ListHiddenTopics(Cluster& cluster) {
 
 std::string DeletionTerms::WhyFinal(const std::string& topic) const {
   if (grace_ms == 0) return "delete.topic.grace.ms is 0";
-  if (keeps_none) return "the cluster's metadata version is too old for undeleting";
   return metadata::Topic{.name = topic}.internal() ? "it is an internal topic" : "";
 }
 

@@ -24,15 +24,13 @@ struct HiddenTopic {
   std::int64_t from_ms = 0;
   std::int64_t until_ms = 0;
 };
-// By name; of one name, the one that was deleted last comes first. None where the brokers keep
-// nothing: Kafka's, and earlier ones of Kronika.
+// By name; of one name, the one that was deleted last comes first. Kafka keeps none.
 Result<std::vector<HiddenTopic>> ListHiddenTopics(Cluster& cluster);
 
 // What a deletion means in this cluster now.
 struct DeletionTerms {
   std::vector<HiddenTopic> hidden;  // as ListHiddenTopics() gives them
   std::int64_t grace_ms = -1;       // -1: the broker does not say
-  bool keeps_none = false;          // the metadata version is too old for undeleting
 
   // Why a deletion of the topic could not be undone. Empty: no reason is known.
   std::string WhyFinal(const std::string& topic) const;

@@ -20,9 +20,6 @@ Result<DeleteRecordsRequest::Response> Ask(Cluster& cluster, std::int32_t leader
 
 std::string TextOf(KafkaError error) {
   if (error == KafkaError::kNone) return "";
-  // The connection agreed on a version: it is the cluster's metadata that is too old.
-  if (error == KafkaError::kUnsupportedVersion)
-    return "upgrade every broker, then run `kronika cluster upgrade`";
   if (error == KafkaError::kPolicyViolation)
     return "only a topic that is not protected, and whose cleanup.policy includes delete, can be "
            "trimmed";

@@ -145,7 +145,7 @@ HttpAnswer Console::AnswerRoute(std::string_view name, const HttpRequest& reques
 Visitor Console::VisitorOf(const HttpRequest& request, const metadata::Image* image) {
   const metadata::Caller& caller = request.caller;
   const std::string& listener = parts_.options.listeners.front().name;
-  // Brokers of earlier releases have no relay, and may be in a cluster that is not secured.
+  // Without security it connects as any client does, which allows larger fetches than the relay.
   const bool secured = parts_.options.ProtocolOf(listener) != SecurityProtocol::kPlaintext ||
                        (image != nullptr && image->rights != metadata::RightsMode::kOff);
   const auto sees = [&](metadata::Resource resource) {

@@ -171,8 +171,6 @@ Result<RowsByBroker> Inquiry::Query(const broker::ConsoleQuery& query,
     if (client::IsDenied(rows)) return std::unexpected(rows.error());
     if (rows) {
       out[each.id] = std::move(*rows);
-    } else if (rows.error().code == ErrorCode::kUnsupported) {
-      Note(fmt::format("Some values lack broker {} until it is upgraded.", each.id));
     } else if (rows.error().code == ErrorCode::kNotFound) {
       Note(fmt::format("Broker {} is omitted: {}.", each.id, rows.error().text));
     } else {

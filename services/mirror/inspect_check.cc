@@ -290,8 +290,7 @@ std::vector<std::string> FindNameConflicts(const metadata::Image& image,
 
 Result<CheckResponse> RunJob(const JobContext& context, const CheckRequest& request) {
   metadata::MirrorLink link = request.link;
-  // The controller checks these two as well, but a dry run does not reach it.
-  KRONIKA_TRY(metadata::NeedsFormatVersion(*context.image, metadata::kVersionOfMirrors));
+  // The controller checks this as well, but a dry run does not reach it.
   KRONIKA_TRY(metadata::CheckAclScope(*context.image, link));
   // Only a reversal asks for this, and its link back could have the wrong scope.
   if (request.access_only && !request.knows_acl_scopes && link.copies_acls() &&

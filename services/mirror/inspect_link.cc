@@ -29,8 +29,7 @@ Result<CompareResponse> RunJob(const JobContext& context, const CompareRequest& 
 }
 
 Result<bool> RunJob(const JobContext& context, const AdoptRequest& request) {
-  const bool possible = context.image->format_version >= metadata::kVersionOfMirrorComparisons;
-  if (!possible || request.dry_run) return possible;
+  if (request.dry_run) return true;
   const metadata::MirrorLink* link = metadata::FindMirrorLink(*context.image, request.link);
   if (link == nullptr) return Fail(ErrorCode::kUnavailable, "this broker does not know the link");
   KRONIKA_ASSIGN(auto options, SourceOptions(context.profiles_dir, *link));

@@ -2,7 +2,6 @@
 #include "client/admin/admin.h"
 #include "client/admin/configs.h"
 #include "client/admin/topic_changes.h"
-#include "metadata/image/format_version.h"
 #include "services/mirror/control/late_records.h"
 #include "services/mirror/inspect_jobs.h"
 
@@ -60,9 +59,7 @@ Result<MarkersRequest::Response> RunJob(const JobContext& context, const Markers
   client::Cluster local(context.own);
   MarkersResponse out;
   if (request.link) out.switches = SwitchTimesOf(*context.image, *request.link);
-  if (context.image->format_version >= metadata::kVersionOfSiteSwitches) {
-    KRONIKA_ASSIGN(out.now_ms, context.target->AgreedWallMs());
-  }
+  KRONIKA_ASSIGN(out.now_ms, context.target->AgreedWallMs());
   client::TopicInfo topic;
   for (const broker::LateRecords& tail : request.tails) {
     const metadata::TopicPtr stored = context.image->FindTopic(tail.topic);

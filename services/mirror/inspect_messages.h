@@ -56,7 +56,7 @@ struct CompareResponse {
   }
 };
 
-// Compares all but the records (control/comparison.h). Brokers before 0.5.0 lack this route.
+// Compares all but the records (control/comparison.h).
 struct CompareRequest {
   using Response = CompareResponse;
   static constexpr std::string_view kPath = "/v1/mirror/inspect/compare";
@@ -171,7 +171,7 @@ struct SwitchTime {
 struct MarkersResponse {
   std::vector<MarkerRange> ranges = {};
   std::vector<SwitchTime> switches = {};  // those that are known
-  std::int64_t now_ms = -1;               // -1: the metadata version stores no time of a switch
+  std::int64_t now_ms = -1;
   static void Fields(auto& io, auto& self) {
     io(self.ranges, self.switches, self.now_ms);
     io.IgnoreRest();
@@ -179,7 +179,7 @@ struct MarkersResponse {
 };
 
 // Asks what a switch has left in this cluster: which ranges of its logs hold only abort markers,
-// and when the mirrors of a link ended. Brokers before 0.5.0 lack this route.
+// and when the mirrors of a link ended.
 struct MarkersRequest {
   using Response = MarkersResponse;
   static constexpr std::string_view kPath = "/v1/mirror/inspect/markers";
@@ -222,12 +222,11 @@ struct DoubtsRequest {
 };
 
 // Makes a link the owner of this cluster's ACLs and quotas, as control::AdoptSettings() does.
-// Brokers before 0.5.0 lack this route.
 struct AdoptRequest {
-  using Response = bool;  // false: the metadata version is too low
+  using Response = bool;  // always true
   static constexpr std::string_view kPath = "/v1/mirror/inspect/adopt";
   Uuid link = {};
-  bool dry_run = false;          // only checks the metadata version
+  bool dry_run = false;          // does nothing; commands of 0.5.0 ask so first
   bool removes_revoked = false;  // an earlier command has not shown the operator those grants
   static void Fields(auto& io, auto& self) {
     io(self.link, self.dry_run);

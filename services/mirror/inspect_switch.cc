@@ -1,6 +1,5 @@
 // What `kronika mirror switch` needs of both clusters; see inspect_jobs.h.
 #include "client/transactions.h"
-#include "metadata/image/format_version.h"
 #include "proto/kafka/leave_group.h"
 #include "services/mirror/control/offsets.h"
 #include "services/mirror/inspect_jobs.h"
@@ -54,7 +53,6 @@ Result<Site> RunJob(const JobContext& context, const SiteRequest& request) {
       out.switched_links.push_back(link->name);
     }
   });
-  if (image.format_version < metadata::kVersionOfSiteSwitches) return out;
   KRONIKA_ASSIGN(const auto applied, context.target->AskForSwitch());
   for (const auto& [broker, state] : applied) {
     if (state != out.site_switch) out.brokers_behind.push_back(broker.value);

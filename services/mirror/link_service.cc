@@ -8,7 +8,6 @@
 #include "broker/node/broker.h"
 #include "broker/rpc/peer_calls.h"
 #include "metadata/controller/mirrors/mirror_changes.h"
-#include "metadata/image/format_version.h"
 #include "services/mirror/control/promotion.h"
 #include "services/mirror/link_target.h"
 #include "services/mirror/source_profile.h"
@@ -233,13 +232,6 @@ void LinkService::Forward(Order order, Callback<Slice> done) {
   const BrokerId controller = parts_.broker.ControllerId();
   if (controller == kNoBroker)
     return done(Fail(ErrorCode::kUnavailable, "the cluster has no controller; retry"));
-  if (order.request.accept_loss &&
-      !NeedsFormatVersion(*parts_.broker.Image(), metadata::kVersionOfMirrorComparisons)) {
-    return done(Fail(ErrorCode::kUnsupported,
-                     fmt::format("below metadata version {}, --accept-loss needs --admin of the "
-                                 "controller, which is broker {}",
-                                 metadata::kVersionOfMirrorComparisons, controller.value)));
-  }
   const Duration timeout = std::chrono::milliseconds(order.request.timeout_ms) + kPromotionGrace;
   broker::rpc::PromoteMirror::Send(parts_.broker.groups().calls(), controller,
                                    broker::ToPayload(order), timeout, std::move(done));

@@ -1,5 +1,4 @@
 // The requests that `kronika mirror switch` posts to /v1/mirror/inspect/*, and their responses.
-// Brokers before 0.5.0 lack these routes.
 //
 // Plain values; any thread. Fields() is their layout (broker/rpc/payload_fields.h). Every request
 // may be repeated.

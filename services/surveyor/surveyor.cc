@@ -51,8 +51,7 @@ constexpr std::int64_t kUnchangedMsMax = 600'000;
 constexpr std::chrono::hours kKnownSurveysAgeMax{6};
 
 bool IsController(const broker::Broker& broker) {
-  return broker.ControllerId() == broker.config().self.broker &&
-         broker.Image()->format_version >= metadata::kVersionOfTiering;
+  return broker.ControllerId() == broker.config().self.broker;
 }
 
 bool MaySurvey(broker::Broker& broker) {

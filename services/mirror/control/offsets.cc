@@ -366,8 +366,7 @@ Status ReserveGroups(Session& session, GroupOffsets groups, GroupOffsets& writte
   return {};
 }
 
-GroupOffsets KeepRemovable(const metadata::Image& image, GroupOffsets groups) {
-  if (image.format_version < metadata::kVersionOfMirrorComparisons) return {};
+GroupOffsets KeepRemovable(GroupOffsets groups) {
   std::erase_if(groups,
                 [](const auto& each) { return each.first.second == client::GroupKind::kShare; });
   return groups;
@@ -376,7 +375,7 @@ GroupOffsets KeepRemovable(const metadata::Image& image, GroupOffsets groups) {
 Result<GroupOffsets> RemoveCopiedOffsets(Session& session, const GroupOffsets& only_here,
                                          client::Moment until) {
   KRONIKA_ASSIGN(const auto image, session.target.Image());
-  GroupOffsets left = KeepRemovable(*image, only_here);
+  GroupOffsets left = KeepRemovable(only_here);
   while (!left.empty()) {
     KRONIKA_ASSIGN(const auto confirmed, ConfirmMissingAtSource(session.source, left, until));
     KRONIKA_TRY(RemoveConfirmed(session, *image, confirmed));

@@ -45,8 +45,8 @@ Result<std::int64_t> WriteGroupOffsets(Session& session, const GroupOffsets& gro
 // auto.offset.reset. It commits offset -1, which never replaces an offset that the group has here.
 Status ReserveGroups(Session& session, GroupOffsets groups, GroupOffsets& written);
 
-// Drops the groups whose copies no link removes: share groups, and all below metadata version 17.
-GroupOffsets KeepRemovable(const metadata::Image& image, GroupOffsets groups);
+// Drops the share groups, whose copies no link removes.
+GroupOffsets KeepRemovable(GroupOffsets groups);
 
 // Removes those of `only_here` that a link has copied, once the source has confirmed for each group
 // that it lacks them. After `until` it starts no further request but the first, and returns the

@@ -295,7 +295,7 @@ class Preparation {
       return Refuse("cannot read this cluster's groups (" + local.error().Describe() + "); retry");
     sides.local_offsets = &*local;
     unrelated_groups_ = FindUnrelatedGroups(*image, session_.link.id, *local);
-    const auto stale = KeepRemovable(*image, rounds.WithoutLocalGroups(FindOffsetsOnlyHere(sides)));
+    const auto stale = KeepRemovable(rounds.WithoutLocalGroups(FindOffsetsOnlyHere(sides)));
     if (!stale.empty() && !request_.dry_run) {
       rounds.ForgetOffsets();
       RemoveOffsetsInTime(stale);

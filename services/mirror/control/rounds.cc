@@ -173,7 +173,7 @@ Status Rounds::CompareAfterCopy(Session& session, const client::ClusterInfo& sou
 Status Rounds::RemoveOffsetsOnlyHere(Session& session, const Sides& sides, ListedOffsets& local) {
   GroupOffsets only_here = FindOffsetsOnlyHere(sides);
   std::erase_if(local_offsets_, [&](const auto& each) { return !only_here.contains(each.first); });
-  GroupOffsets untried = KeepRemovable(sides.image, WithoutLocalGroups(std::move(only_here)));
+  GroupOffsets untried = KeepRemovable(WithoutLocalGroups(std::move(only_here)));
   while (untried.size() > kRemovedGroupsPerRound) untried.erase(std::prev(untried.end()));
   for (const auto& [group, offsets] : untried) {
     for (const auto& [where, committed] : offsets) {

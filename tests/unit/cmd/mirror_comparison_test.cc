@@ -35,7 +35,6 @@ TEST_F(MirrorLinkWork, ARecreatedTopicHoldsOffsetsBeforeAndAfterItsCopyStops) {
 }
 
 TEST_F(MirrorLinkWork, OffsetsAreRemovedOnlyIfTheSourceConfirmsThatItLacksThem) {
-  image_.format_version = metadata::kVersionOfMirrorComparisons;
   has_group_here_ = true;
   source_.Serve<kafka::ListGroupsRequest>([](const auto&, auto&) {});
   const auto removes = [this] {
@@ -48,13 +47,9 @@ TEST_F(MirrorLinkWork, OffsetsAreRemovedOnlyIfTheSourceConfirmsThatItLacksThem) 
   EXPECT_FALSE(removes()) << "the source hides the group";
   source_.group_error = KafkaError::kNone;
   EXPECT_TRUE(removes());
-  --image_.format_version;
-  EXPECT_FALSE(removes());
-  EXPECT_TRUE(Mentions(Promotion(/*dry_run=*/true).notes, "consumer group g"));
 }
 
 TEST_F(MirrorLinkWork, ARoundTriesARemovalOnceAndThenNamesTheGroup) {
-  image_.format_version = metadata::kVersionOfMirrorComparisons;
   copy_.stable_offset = 10;
   has_group_here_ = true;
   source_.committed = -1;
@@ -65,7 +60,6 @@ TEST_F(MirrorLinkWork, ARoundTriesARemovalOnceAndThenNamesTheGroup) {
 }
 
 TEST_F(MirrorLinkWork, TheOffsetsOfATopicThatTheSourceDeletedStay) {
-  image_.format_version = metadata::kVersionOfMirrorComparisons;
   has_group_here_ = true;
   source_.committed = -1;
   source_.topics.clear();
@@ -275,7 +269,6 @@ TEST_F(MirrorLinkWork, TheDifferencesOfAPartThatCannotBeReadStay) {
 }
 
 TEST_F(MirrorLinkWork, ARemovalStopsInTimeAndReturnsTheRest) {
-  image_.format_version = metadata::kVersionOfMirrorComparisons;
   source_.committed = -1;
   GroupOffsets groups;
   for (const char* name : {"a", "b", "c"})
@@ -289,7 +282,6 @@ TEST_F(MirrorLinkWork, ARemovalStopsInTimeAndReturnsTheRest) {
 }
 
 TEST_F(MirrorLinkWork, ManyRemovalsAreConfirmedInBatches) {
-  image_.format_version = metadata::kVersionOfMirrorComparisons;
   int requests = 0;
   source_.Serve<kafka::FindCoordinatorRequest>([&](const auto& in, auto& out) {
     ++requests;
@@ -318,7 +310,6 @@ TEST_F(MirrorLinkWork, ManyRemovalsAreConfirmedInBatches) {
 }
 
 TEST_F(MirrorLinkWork, APromotionAnnouncesRemovalsAndSkipsGroupsThatAreKnownToBeLocal) {
-  image_.format_version = metadata::kVersionOfMirrorComparisons;
   has_group_here_ = true;
   source_.committed = -1;
   EXPECT_TRUE(Mentions(Promotion(/*dry_run=*/true).notes, "will remove those that are copies"));
