@@ -10,6 +10,7 @@
 
 #include "cmd/kronika/mirror/report_view.h"
 #include "metadata/image/mirror_lookup.h"
+#include "services/mirror/control/topic_relation.h"
 
 namespace kronika::cmd::mirrors {
 namespace {
@@ -27,8 +28,7 @@ bool HasStop(const MirrorTopicReport& topic, broker::MirrorStop stop) {
 }
 
 void KeepTail(const std::string& name, const Uuid& id, ReversalPlan& plan) {
-  constexpr std::size_t kPrefixMax = 235;  // a topic name has at most 249 characters
-  plan.kept.push_back({id, name.substr(0, kPrefixMax) + ".tail-" + id.ToString().substr(0, 8)});
+  plan.kept.push_back({id, mirror::control::KeptTailName(name, id)});
   plan.copied_anew[name] = plan.kept.back().new_name;
 }
 

@@ -181,7 +181,7 @@ ResourceNames ListLocalTopics(const metadata::Image& image, const metadata::Mirr
   ResourceNames out;
   image.topic_names.ForEach([&](const std::string& name, const Uuid&) {
     const metadata::TopicPtr topic = image.FindTopic(name);
-    if (!topic || topic->internal() || name.contains(".tail-")) return;
+    if (!topic || topic->internal() || IsKeptTail(*topic)) return;
     const auto* owner = topic->mirror ? FindMirrorLink(image, topic->mirror->link) : nullptr;
     if (owner == nullptr || owner->source_cluster != link.source_cluster) out.insert(name);
   });

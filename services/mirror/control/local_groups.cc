@@ -12,7 +12,7 @@ bool HasOffsetInTopic(const metadata::Image& image, const client::CommittedOffse
                       const auto& predicate) {
   return std::ranges::any_of(offsets, [&](const auto& each) {
     const metadata::TopicPtr topic = image.FindTopic(each.first.topic);
-    return topic && !topic->name.contains(".tail-") && predicate(*topic);
+    return topic && !IsKeptTail(*topic) && predicate(*topic);
   });
 }
 

@@ -10,6 +10,10 @@ namespace kronika::mirror::control {
 
 namespace {
 
+std::string TailSuffix(const Uuid& id) {
+  return ".tail-" + id.ToString().substr(0, 8);
+}
+
 TopicRelation RelationToOwnMirror(const client::TopicInfo& original, const metadata::Topic& here) {
   using enum TopicRelation;
   const bool same = here.mirror->source_topic == original.id;
@@ -82,6 +86,15 @@ bool IsReversedLink(const metadata::Image& image, const Uuid& link) {
 bool HasReturned(const metadata::Topic& topic) {
   return IsMirroring(topic) &&
          (!topic.mirror->begins_at.empty() || topic.id != topic.mirror->source_topic);
+}
+
+std::string KeptTailName(const std::string& name, const Uuid& id) {
+  constexpr std::size_t kPrefixMax = 235;  // a topic name has at most 249 characters
+  return name.substr(0, kPrefixMax) + TailSuffix(id);
+}
+
+bool IsKeptTail(const metadata::Topic& topic) {
+  return topic.name.contains(".tail-") && topic.name.ends_with(TailSuffix(topic.id));
 }
 
 bool IsSameTopic(const client::TopicInfo& original, const metadata::TopicPtr& here) {

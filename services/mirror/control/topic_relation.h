@@ -39,6 +39,11 @@ bool IsReversedLink(const metadata::Image& image, const Uuid& link);
 // Whether this mirror may be a topic that a reversal has taken up: it goes on, or was copied anew.
 bool HasReturned(const metadata::Topic& topic);
 
+// The name under which a reversal keeps a topic that has records which its copy never received.
+std::string KeptTailName(const std::string& name, const Uuid& id);
+// Whether a reversal has given the topic its name. A renamed topic keeps its id.
+bool IsKeptTail(const metadata::Topic& topic);
+
 // Whether any link has made one of the two a copy of the other. `here` may be null.
 bool IsSameTopic(const client::TopicInfo& original, const metadata::TopicPtr& here);
 

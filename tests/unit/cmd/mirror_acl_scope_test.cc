@@ -1,5 +1,7 @@
 // A link carries only the rights of what it copies (safety rule M15).
 #include "services/mirror/control/acl_scope.h"
+#include "services/mirror/control/local_groups.h"
+#include "services/mirror/control/topic_relation.h"
 #include "tests/unit/cmd/mirror_link_rig.h"
 
 namespace kronika::mirror::control::link_test {
@@ -187,6 +189,20 @@ TEST_F(MirrorLinkWork, CopiesThatReachALocalTopicOrHaveNoEffectAreAProblem) {
   EXPECT_TRUE(Mentions(problems_with(membership), "own topics payroll;"));
   image_.acls.Add(Denying(OnTopic("pay~")));
   EXPECT_EQ(problems_with(OnTopic("*")), Lines{});
+}
+
+TEST_F(MirrorLinkWork, OnlyATailThatAReversalHasKeptIsNoLocalTopic) {
+  const std::string kept = KeptTailName("orders", Uuid{{2}});
+  AddTopic(kept, Uuid{{2}});
+  AddTopic("cars.tail-lights", Uuid{{3}});
+  AddTopic("logs.tail-shipping", Uuid{{4}});  // its suffix is as long as a tail's
+  image_.mirror_links.Set(link_.id, std::make_shared<const metadata::MirrorLink>(link_));
+  EXPECT_EQ(FindLocalTopicsReached(image_, link_, {OnTopic("*")}),
+            (Lines{"cars.tail-lights", "logs.tail-shipping"}));
+  ListedOffsets local;
+  local.groups[{"moved", client::GroupKind::kConsumer}][{kept, 0}].offset = 1;
+  local.groups[{"shipper", client::GroupKind::kConsumer}][{"logs.tail-shipping", 0}].offset = 1;
+  EXPECT_EQ(FindGroupsInUse(image_, local), GroupNames{"shipper"});
 }
 
 }  // namespace
