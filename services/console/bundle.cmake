@@ -1,6 +1,6 @@
 # Bundles page/ and writes it as C++: cmake -DKRONIKA_PAGE=AUTO|ON|OFF -DOUTPUT=page_files.cc -P bundle.cmake
 # Packages are installed beside OUTPUT, never among the sources. Without them OUTPUT holds the reason in place of the page.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(page ${CMAKE_CURRENT_LIST_DIR}/page)
 get_filename_component(work ${OUTPUT} DIRECTORY)
 set(modules ${work}/node_modules)
@@ -8,9 +8,15 @@ set(esbuild ${modules}/.bin/esbuild)
 
 # Sets `why` if the packages of the lock file cannot be had.
 function(install_packages)
+  execute_process(COMMAND node --version OUTPUT_VARIABLE node ERROR_QUIET)
+  string(REGEX MATCH "[0-9.]+" node "${node}")
+  if(node AND node VERSION_LESS 26)
+    set(why "it needs Node.js 26, and this is ${node}. Install that" PARENT_SCOPE)
+    return()
+  endif()
   find_program(npm npm)
   if(NOT npm)
-    set(why "npm was not found. Install nodejs 18 or newer and npm (deploy/setup.sh does)" PARENT_SCOPE)
+    set(why "npm was not found. Install Node.js 26 with npm" PARENT_SCOPE)
     return()
   endif()
   file(SHA256 ${page}/package-lock.json lock)
@@ -31,12 +37,16 @@ function(install_packages)
   endif()
 endfunction()
 
-# Adds one file to `files`.
-function(embed name path)
-  file(SIZE ${path} size)
-  file(READ ${path} bytes HEX)
-  string(REGEX REPLACE "(..)" "\\\\x\\1" bytes "${bytes}")
-  set(files "${files}  if (name == \"${name}\") return std::string_view(\"${bytes}\", ${size});\n" PARENT_SCOPE)
+# Adds a file of bundle/ to `files`. Its digest makes OUTPUT change with it, because ccache does not follow #embed.
+function(embed name)
+  file(SHA256 ${work}/bundle/${name} digest)
+  set(files "${files}  if (name == \"${name}\") {  // ${digest}
+    static constexpr unsigned char kBytes[] = {
+#embed \"bundle/${name}\"
+    };
+    return std::string_view(reinterpret_cast<const char*>(kBytes), sizeof(kBytes));
+  }
+" PARENT_SCOPE)
 endfunction()
 
 if(KRONIKA_PAGE)
@@ -58,11 +68,12 @@ else()
     --jsx=automatic --jsx-import-source=preact --log-level=warning
     "--banner:js=/* Contains Preact and uPlot, under the MIT licence: see preact-licence.txt and uplot-licence.txt beside this file. */"
     COMMAND_ERROR_IS_FATAL ANY)
-  embed(index.html ${page}/index.html)
-  embed(icon.svg ${page}/icon.svg)
-  embed(console.js ${work}/bundle/console.js)
-  embed(console.css ${work}/bundle/console.css)
-  embed(preact-licence.txt ${modules}/preact/LICENSE)
-  embed(uplot-licence.txt ${modules}/uplot/LICENSE)
+  file(COPY_FILE ${page}/index.html ${work}/bundle/index.html)
+  file(COPY_FILE ${page}/icon.svg ${work}/bundle/icon.svg)
+  file(COPY_FILE ${modules}/preact/LICENSE ${work}/bundle/preact-licence.txt)
+  file(COPY_FILE ${modules}/uplot/LICENSE ${work}/bundle/uplot-licence.txt)
+  foreach(name index.html icon.svg console.js console.css preact-licence.txt uplot-licence.txt)
+    embed(${name})
+  endforeach()
 endif()
 configure_file(${CMAKE_CURRENT_LIST_DIR}/page_files.cc.in ${OUTPUT} @ONLY)

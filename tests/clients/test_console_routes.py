@@ -145,13 +145,13 @@ class Routes(ConsoleTest):
 
 @clients.needs("cmake")
 class BuildWithoutThePage(unittest.TestCase):
-    def bundle(self, option, npm=None):
-        """The C++ that the build makes with this script as its npm; None if the build fails."""
+    def bundle(self, option, **scripts):
+        """The C++ that the build makes with these scripts as its npm and node; None if the build fails."""
         with tempfile.TemporaryDirectory() as folder:
             output = Path(folder) / "page_files.cc"
-            if npm:
-                (Path(folder) / "npm").write_text(f"#!/bin/sh\n{npm}\n")
-                (Path(folder) / "npm").chmod(0o755)
+            for name, script in scripts.items():
+                (Path(folder) / name).write_text(f"#!/bin/sh\n{script}\n")
+                (Path(folder) / name).chmod(0o755)
             done = run([shutil.which("cmake"), f"-DKRONIKA_PAGE={option}", f"-DOUTPUT={output}",
                         "-P", ROOT / "services/console/bundle.cmake"],
                        check=False, environment={"PATH": folder})
@@ -160,8 +160,9 @@ class BuildWithoutThePage(unittest.TestCase):
     def test_the_reason_takes_its_place(self):
         self.assertIn("KRONIKA_PAGE was OFF", self.bundle("OFF"))
         self.assertIn("npm was not found", self.bundle("AUTO"))
-        self.assertIn("npm could not install", self.bundle("AUTO", "exit 1"))
-        self.assertIn("npm could not install", self.bundle("AUTO", "exit 0"))
+        self.assertIn("npm could not install", self.bundle("AUTO", npm="exit 1"))
+        self.assertIn("npm could not install", self.bundle("AUTO", npm="exit 0", node="echo v26.0.0"))
+        self.assertIn("needs Node.js 26, and this is 18.19.0", self.bundle("AUTO", npm="exit 0", node="echo v18.19.0"))
 
     def test_on_fails_instead(self):
         self.assertIsNone(self.bundle("ON"))
