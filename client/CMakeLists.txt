@@ -7,7 +7,7 @@ kronika_sources(kronika_client
   admin/moves.cc admin/topic_changes.cc admin/trim.cc admin/access.cc net/clock.cc net/socket.cc net/connection.cc net/cluster.cc
   net/connection_security.cc net/tls_client.cc net/key_store.cc net/sasl.cc admin/quotas.cc share_groups.cc share/share_member.cc
   share/share_session.cc share/dead_letter_replay.cc share/share_consumer.cc net/token_endpoint.cc admin/clients.cc streams_groups.cc)
-kronika_sources(kronika_client admin/data_dirs.cc offset_planner.cc offset_reset.cc share/replay_plan.cc topic_choice.cc)
+kronika_sources(kronika_client admin/data_dirs.cc reset/offset_planner.cc reset/offset_reset.cc share/replay_plan.cc topic_choice.cc)
 # Judges ACLs as brokers do, and so needs their code.
 kronika_sources(kronika_client admin/lockout.cc)
 # Beast's headers are slow, so the file is a unit of its own.

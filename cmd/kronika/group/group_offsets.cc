@@ -8,7 +8,7 @@
 
 #include "base/text/time_text.h"
 #include "client/admin/admin.h"
-#include "client/offset_reset.h"
+#include "client/reset/offset_reset.h"
 #include "client/share_groups.h"
 #include "cmd/cli/client_arguments.h"
 

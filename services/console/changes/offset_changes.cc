@@ -4,7 +4,7 @@
 
 #include <ranges>
 
-#include "client/offset_reset.h"
+#include "client/reset/offset_reset.h"
 #include "client/share_groups.h"
 #include "services/console/changes.h"
 

@@ -1,5 +1,5 @@
 // See offset_reset.h.
-#include "client/offset_reset.h"
+#include "client/reset/offset_reset.h"
 
 #include <algorithm>
 #include <set>

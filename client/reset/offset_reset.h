@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "client/consumer_groups.h"
-#include "client/offset_planner.h"
+#include "client/reset/offset_planner.h"
 #include "client/topic_choice.h"
 
 namespace kronika::client {

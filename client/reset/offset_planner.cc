@@ -1,4 +1,4 @@
-#include "client/offset_planner.h"
+#include "client/reset/offset_planner.h"
 
 #include <algorithm>
 
