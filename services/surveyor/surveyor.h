@@ -19,6 +19,7 @@
 #include "base/objects/object_store.h"
 #include "base/result.h"
 #include "base/scope.h"
+#include "broker/api/storage.h"
 #include "services/backup/bucket/survey_names.h"
 #include "services/host/service.h"
 
