@@ -178,7 +178,7 @@ class Partition {
   virtual ReplicaPlace Place() const { return {}; }
   // Begins a move to that data directory; its present one ends a move. kKafkaStorageError: one of
   // them is offline, or lacks room; kInvalidReplicaAssignment: it is cordoned;
-  // kReplicaNotAvailable: the replica has no folder yet; kUnsupportedVersion.
+  // kReplicaNotAvailable: the replica has no folder yet.
   virtual KafkaError MoveTo(DataDirId) { return KafkaError::kNone; }
   // None: its topic is not tiered, and the bucket has nothing of it.
   virtual std::optional<TierStatus> Tiers() const { return std::nullopt; }

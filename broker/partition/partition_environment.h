@@ -80,8 +80,6 @@ struct PartitionEnvironment {
   std::function<std::optional<std::size_t>(BrokerId)> batch_bytes_max = [](BrokerId) {
     return SIZE_MAX;
   };
-  // Whether the metadata version has them.
-  std::function<bool()> partial_installs = [] { return true; };
   // A read has met damage in that group's segments. None: it is fenced for it.
   std::function<void(GroupId)> repair = nullptr;
   TakePayloads take_payloads = nullptr;

@@ -135,8 +135,7 @@ void ReplicaTiers::OnControlApplied() {
 }
 
 bool ReplicaTiers::MayRepair() const {
-  return log_.catalog().serves_reads() && settings().remote.uploads && !log_.group()->silent() &&
-         tiering_->MayRepairCatalogs();
+  return log_.catalog().serves_reads() && settings().remote.uploads && !log_.group()->silent();
 }
 
 void ReplicaTiers::FollowLosses() {

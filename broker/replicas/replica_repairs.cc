@@ -92,10 +92,7 @@ void ReplicaRepairs::AskLeader(const Repair& repair, BrokerId leader) {
         asking_ = false;
         if (spares && !spares->empty()) return AskController(repair, spares->front());
         if (spares)
-          return Wait(repair.group,
-                      "the other replicas do not have a quorum; start any offline brokers");
-        if (spares.error().code == ErrorCode::kUnsupported)
-          Wait(repair.group, "the partition leader runs an older release; upgrade it");
+          Wait(repair.group, "the other replicas do not have a quorum; start any offline brokers");
       });
 }
 

@@ -53,7 +53,7 @@ class ReplicaReplacer {
   raft::ReplicaId FindReplaceable(const metadata::Image& image, GroupId group) const;
   // kNoBroker unless another broker is known to lead.
   BrokerId FindOtherLeader(GroupId group) const;
-  // Yields those of `groups` that are spare, in their order. kUnsupported: it is too old to say.
+  // Yields those of `groups` that are spare, in their order.
   void AskLeader(BrokerId leader, std::vector<GroupId> groups, Callback<std::vector<Spare>> done);
   // In the turn of the leader's answer. False: the gate is closed, and `done` is not called.
   bool Replace(const Spare& spare, raft::ReplicaId own, Callback<void> done);

@@ -10,7 +10,6 @@
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/moves.h"
 #include "metadata/image/directory_claim.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/wish.h"
 
 namespace kronika::broker {
@@ -318,7 +317,6 @@ PartitionEnvironment Replicas::MakeEnvironment() {
             return environment_.groups.peers().RoomOf(broker) == raft::DiskRoom::kNearlyFull;
           },
           [this](BrokerId broker) { return environment_.groups.peers().EntryBytesMaxOf(broker); },
-          [this] { return image_->format_version >= metadata::kVersionOfPartialInstalls; },
           environment_.repair,
           environment_.take_payloads,
           &checker_,
@@ -388,12 +386,9 @@ std::unique_ptr<Compactor> Replicas::MakeCompactor() {
 }
 
 std::unique_ptr<Retention> Replicas::MakeRetention() {
-  auto allowed = [this] {
-    return image_ && metadata::NeedsFormatVersion(*image_, metadata::kVersionOfLogStarts);
-  };
   return std::make_unique<Retention>(Retention::Environment{
       environment_.loop, environment_.log, environment_.settings.retention_check_interval_ms,
-      std::move(allowed), environment_.gate, [this](GroupId from) { return WalkFrom(from); },
+      environment_.gate, [this](GroupId from) { return WalkFrom(from); },
       [this] { return disk_low(); }});
 }
 

@@ -38,7 +38,7 @@ void Retention::OnTimer() {
 
 void Retention::Look() {
   LookLater();
-  if (check_ || !environment_.allowed()) return;
+  if (check_ || !environment_.first_from(GroupId{})) return;
   check_ = std::make_shared<Check>();
   RunInSteps(environment_.loop, Lifetime::Watch(check_), "the retention check",
              [this] { return FindSomeExpired(); });

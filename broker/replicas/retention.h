@@ -33,8 +33,6 @@ class Retention {
     Loop& loop;
     Log& log;
     std::int64_t check_interval_ms = 300'000;
-    // Whether every broker knows what a moved log start is.
-    std::function<bool()> allowed;
     DeletionGate& gate;
     FirstReplicaFrom first_from;
     // The disk is short of room: it is looked every 10 s at least.

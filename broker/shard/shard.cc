@@ -236,9 +236,9 @@ void Shard::MakeCheckpointer(const Stored& stored) {
                                 config_.segment_descriptors, config_.tail_cache_bytes,
                                 config_.checkpoint_key},
       stored.mark);
-  segment_sink_ = std::make_unique<SegmentSink>(seams_.loop, *journal_, *replicas_, *checkpointer_,
-                                                stored.stored_version);
-  segment_sink_->OnVersion(image_->format_version);
+  segment_sink_ =
+      std::make_unique<SegmentSink>(seams_.loop, *journal_, *replicas_, *checkpointer_,
+                                    /*awaits_checkpoint=*/id_ == kMainShard && stored.mark.id == 0);
 }
 
 void Shard::Start() {
@@ -263,7 +263,6 @@ void Shard::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delt
   if (!delta.broker_configs.empty() || !delta.brokers.empty())
     ApplyCopyRates(*image, config_.self, config_.settings, groups_->snapshots());
   if (!delta.broker_configs.empty()) scrub_->scrubber.SetOptions(ScrubOptionsOf(*image, config_));
-  segment_sink_->OnVersion(image->format_version);
   replicas_->OnImage(image, delta);
   mirrors_->OnImage(delta);
 }

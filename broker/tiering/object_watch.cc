@@ -204,11 +204,9 @@ std::string ObjectWatch::Describe(const LostRange& range) const {
         place ? fmt::format("{}:{}", place.topic->name, place.partition->number) : "PARTITION",
         std::min(local_start, range.end));
   }
-  const bool awaits_upgrade =
-      host_.CurrentCatalog()->serves_reads() && !tiering_.MayRepairCatalogs();
-  return lack + ". This broker keeps them until they are uploaded again; " +
-         (awaits_upgrade ? "that needs `kronika cluster upgrade`"
-                         : "if this persists, see `kronika storage status`");
+  return lack +
+         ". This broker keeps them until they are uploaded again; if this persists, see `kronika "
+         "storage status`";
 }
 
 // A replica that is behind may miss what retention has deleted.

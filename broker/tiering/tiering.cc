@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "base/plural.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -67,10 +66,6 @@ Instant Tiering::LastAnswerOfStore() {
   const std::uint64_t bytes = environment_.store.counts(ObjectCall::kGet).bytes;
   if (std::exchange(downloaded_bytes_, bytes) != bytes) OnAuditAnswered();
   return audit_answered_at_;
-}
-
-bool Tiering::MayRepairCatalogs() const {
-  return environment_.image()->format_version >= metadata::kVersionOfCatalogRepairs;
 }
 
 void Tiering::SetLoss(GroupId group, Loss loss) {

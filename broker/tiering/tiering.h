@@ -85,7 +85,6 @@ class Tiering {
   void OnAuditAnswered() { audit_answered_at_ = environment_.loop.Now(); }
   // To an audit, or with a download, which counts as of the first call after it.
   Instant LastAnswerOfStore();
-  bool MayRepairCatalogs() const;
 
   // With the partition's name in front of each text.
   const std::map<GroupId, Loss>& losses() const { return losses_; }

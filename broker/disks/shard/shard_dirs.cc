@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "metadata/configs/live_configs.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -42,8 +41,7 @@ const DiskState& ShardDirs::DiskOf(DataDirId dir) const {
 DirSuitability ShardDirs::SuitabilityOf(DataDirId dir) const {
   const metadata::Image& image = environment_.image();
   const DataDirSpec& spec = placements().dirs()[dir];
-  const bool is_too_early = image.format_version < metadata::kVersionOfDataDirs;
-  if (!spec.is_online() || (dir != kFirstDataDir && is_too_early)) return DirSuitability::kUnusable;
+  if (!spec.is_online()) return DirSuitability::kUnusable;
   if (metadata::IsCordoned(image, environment_.self, spec.path)) return DirSuitability::kCordoned;
   const DiskState& disk = (*environment_.dirs.disks)[dir];
   if (disk.low()) return DirSuitability::kLow;
@@ -89,9 +87,8 @@ std::string ShardDirs::ObstacleTo(DataDirId dir, GroupId group, std::uint64_t co
 KafkaError ShardDirs::Move(const std::string& folder, GroupId group, DataDirId target) {
   if (target != placements().Find(folder).dir) {
     if (!placements().dirs()[target].is_online()) return KafkaError::kKafkaStorageError;
-    const DirSuitability suitability = SuitabilityOf(target);
-    if (suitability == DirSuitability::kUnusable) return KafkaError::kUnsupportedVersion;
-    if (suitability == DirSuitability::kCordoned) return KafkaError::kInvalidReplicaAssignment;
+    if (SuitabilityOf(target) == DirSuitability::kCordoned)
+      return KafkaError::kInvalidReplicaAssignment;
     const auto begun = moves_.Find(folder);
     if (!HasRoom(target, group, begun && begun->target == target ? begun->copied_bytes : 0))
       return KafkaError::kKafkaStorageError;

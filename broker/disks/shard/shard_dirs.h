@@ -1,8 +1,7 @@
 // ShardDirs: what one shard does with several data directories. It places its replicas' folders,
 // moves them, and gives their places up.
 //
-// On the shard's loop. A broker with one directory has none. Further directories get no replica
-// before the metadata version says that no earlier release will open this broker's data again.
+// On the shard's loop. A broker with one directory has none.
 #pragma once
 
 #include <functional>

@@ -169,12 +169,9 @@ std::unique_ptr<raft::InstallSink> SnapshotInstaller::OpenSink(const raft::LogSt
   awaits_move_ = awaits_move_ && environment.dirs->FindMove(log_.directory());
   if (awaits_move_)
     return std::make_unique<Refusal>(environment.loop, "the replica is moving to another disk");
-  std::optional<wal::InstallBase> base;
-  if (environment.partial_installs()) {
-    base = BaseOf(*log_.local(), own, start);
-    base->users = staging_users_;
-    if (!log_.is_open()) base->own = {};
-  }
+  wal::InstallBase base = BaseOf(*log_.local(), own, start);
+  base.users = staging_users_;
+  if (!log_.is_open()) base.own = {};
   auto transfer = std::make_shared<Transfer>();
   transfer->writer = std::make_unique<wal::InstallWriter>(
       wal::LogEnvironment{environment.loop, environment.files, environment.open_files,

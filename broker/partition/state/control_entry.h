@@ -3,7 +3,7 @@
 //   u8 kind   i64 offset, little-endian   a body, where the kind has one
 //
 // Pure. Applying one changes memory on every replica alike, and never waits; files go later, on
-// each replica by itself. Each kind is written only from its metadata version on.
+// each replica by itself. A new kind needs a metadata version.
 #pragma once
 
 #include <cstdint>
@@ -15,17 +15,16 @@
 namespace kronika::broker {
 
 enum class ControlKind : std::uint8_t {
-  kLogStart = 1,       // records below the offset are deleted; metadata::kVersionOfLogStarts
-  kRestoreBegins = 2,  // the empty log starts and ends at the offset; metadata::kVersionOfRestore
-  kRestoreEnds = 3,    // it is whole at the offset, and forgets its producers; the same version
-  // These three: metadata::kVersionOfTiering.
+  kLogStart = 1,         // records below the offset are deleted
+  kRestoreBegins = 2,    // the empty log starts and ends at the offset
+  kRestoreEnds = 3,      // it is whole at the offset, and forgets its producers
   kExtent = 4,           // the body is a wal::Extent that ends at the offset, and is in the bucket
   kAdopted = 5,          // the empty log takes over the wal::Catalog in the body, which ends there
   kTieringDisabled = 6,  // as kLogStart, and wal::Catalog::Disable()
   // The body is a wal::Catalog that ends at the offset, and takes the place of one that names lost
-  // objects; metadata::kVersionOfCatalogRepairs.
+  // objects.
   kCatalogRepaired = 7,
-  // The rest: metadata::kVersionOfMirrors. The body is a MirrorEntry, which has a value.
+  // The body of the rest is a MirrorEntry, which has a value.
   kMirrorBegins = 8,   // the copy begins at the offset; an empty log skips there, to start at value
   kMirrorEpoch = 9,    // the source's leader epoch `value` begins at the offset
   kMirrorLost = 10,    // the source deleted the records from value to the offset too early

@@ -8,7 +8,6 @@
 #include "broker/partition/machine/replica_machine.h"
 #include "broker/replicas/replicas.h"
 #include "metadata/configs/live_configs.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -72,8 +71,7 @@ void DiskBalancer::CheckLater() {
 
 void DiskBalancer::Check() {
   const metadata::ImagePtr image = environment_.image();
-  const bool is_on = image->balance_mode == metadata::BalanceMode::kFull &&
-                     image->format_version >= metadata::kVersionOfDataDirs;
+  const bool is_on = image->balance_mode == metadata::BalanceMode::kFull;
   const bool has_moves = environment_.has_moves();
   if (std::exchange(had_moves_, has_moves) || has_moves || !is_on) return CheckLater();
   TryPlans(PlanEvening(FillsOf(environment_.dirs, *image, environment_.self)));

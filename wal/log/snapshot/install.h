@@ -9,7 +9,7 @@
 //   each chunk from there on, with its sum ──▶ segments of its own: same batches, other boundaries
 //
 // Used from the owner's loop.
-// 1. Without an offer, as between brokers of earlier releases, the stream is the whole log.
+// 1. Without an offer, the stream is the whole log.
 // 2. The staged folder is `<directory>.<group>-install`. The manifest is written there last, and
 //    synced: a folder that has it is complete. Of a partial install it names the follower's own
 //    segments, too, and their files stay as long as the InstallWriter does.
@@ -58,28 +58,29 @@ class InstallReader {
 // Alive while something may still write to a staged folder.
 using StagingUsers = std::vector<std::weak_ptr<const void>>;
 
-// What a follower needs to make an offer, and to keep its progress.
+// What a follower needs to make an offer, and to keep its progress. By default it has no log.
 struct InstallBase {
   WeakLog own;
   bool own_proven = false;  // to be the front of the leader's log
   Index index;              // of the leader's state
   std::string origin;       // names that state to later installs
   // Whether the state of that origin is proven to be an earlier one of the leader's log.
-  std::function<bool(std::string_view origin)> proves;
-  std::shared_ptr<StagingUsers> users;  // one for all installs of the log
+  std::function<bool(std::string_view origin)> proves = [](std::string_view) { return false; };
+  // One for all installs of the log.
+  std::shared_ptr<StagingUsers> users = std::make_shared<StagingUsers>();
 };
 
 class InstallWriter {
  public:
   // `directory` is the final one. The environment outlives the object.
   InstallWriter(LogEnvironment environment, LogOptions options, GroupId group,
-                std::string directory, std::optional<InstallBase> base = std::nullopt);
+                std::string directory, InstallBase base = {});
   // What is under way ends with kShutdown.
   ~InstallWriter();
   // One at a time, in the order of the stream. kCorruption: refused, the install must start again;
   // kFenced: the leader has found that this replica is of another history.
   void Write(InstallPiece piece, Done<void> done);
-  // Once the first piece is written; empty without a base.
+  // Once the first piece is written.
   std::string offer() const;
   // Everything staged is durable; the manifest of the installed state, with the leader's replica
   // and producer blobs. kCorruption: the stream ended early.

@@ -23,8 +23,7 @@ struct InstallReader::Run : LogCore::Stream {
   std::string text;  // of the manifest
   std::size_t text_sent = 0;
   std::optional<InstallOffer> offer;  // until it is answered
-  std::string_view why_full =
-      "the replica did not report which records it has: see `kronika cluster upgrade`";
+  std::string_view why_full = "the replica did not report which records it has";
   std::int64_t dense_from = 0;  // of the log, when the stream began
   std::int64_t last_given = 0;  // behind the last batch given
   struct Size {

@@ -27,7 +27,7 @@ std::unexpected<Error> Refuse(std::string text) {
 class InstallWriter::Run : public std::enable_shared_from_this<Run> {
  public:
   Run(LogEnvironment environment, LogOptions options, GroupId group, std::string directory,
-      std::optional<InstallBase> base)
+      InstallBase base)
       : environment_(environment),
         options_(options),
         group_(group),
@@ -35,8 +35,7 @@ class InstallWriter::Run : public std::enable_shared_from_this<Run> {
         base_(std::move(base)),
         folder_(std::make_shared<StagedFolder>(
             environment, options,
-            StagedFolder::Place{group, StagedDirectory(directory_, group),
-                                base_ ? base_->users : nullptr})) {}
+            StagedFolder::Place{group, StagedDirectory(directory_, group), base_.users})) {}
 
   void Write(InstallPiece piece, Done<void> done);
   void Finish(Done<Manifest> done);
@@ -61,7 +60,7 @@ class InstallWriter::Run : public std::enable_shared_from_this<Run> {
   const LogOptions options_;
   const GroupId group_;
   const std::string directory_;
-  const std::optional<InstallBase> base_;
+  const InstallBase base_;
   const std::shared_ptr<StagedFolder> folder_;
   std::optional<InstallOffer> offer_;
   std::optional<InstallProgress> progress_;  // of an earlier install, as it was offered
@@ -85,7 +84,7 @@ void InstallWriter::Run::Write(InstallPiece piece, Done<void> done) {
   const char kind = piece.header.empty() ? '\0' : piece.header.front();
   if (kind == kManifestPart || kind == kManifestPiece) {
     Status taken = TakeManifest(piece.header);
-    if (taken && base_ && !offer_) return MakeOffer(std::move(done));
+    if (taken && !offer_) return MakeOffer(std::move(done));
     return Post(std::move(done), std::move(taken));
   }
   if (!state_) return Post(std::move(done), Refuse("the snapshot has no manifest"));
@@ -117,14 +116,14 @@ Status InstallWriter::Run::TakeManifest(std::string_view header) {
 // A last batch that cannot be read proves nothing, and the install is a full one.
 void InstallWriter::Run::MakeOffer(Done<void> done) {
   offer_.emplace();
-  const auto own = base_->own.core_.lock();
+  const auto own = base_.own.core_.lock();
   if (!own || own->end_offset == 0) return OfferStaged(std::move(done));
-  offer_->own = {own->end_offset, base_->own_proven, own->identity.compactions > 0};
-  if (base_->own_proven) return OfferStaged(std::move(done));
+  offer_->own = {own->end_offset, base_.own_proven, own->identity.compactions > 0};
+  if (base_.own_proven) return OfferStaged(std::move(done));
   own->ReadLastBatch(own->end_offset, [self = shared_from_this(), done = std::move(done)](
                                           Result<std::optional<LastBatch>> last) mutable {
     self->offer_->own->last = last.value_or(std::nullopt);
-    const auto log = self->base_->own.core_.lock();
+    const auto log = self->base_.own.core_.lock();
     self->offer_->own->compacted = !log || log->identity.compactions > 0;  // perhaps under the read
     self->OfferStaged(std::move(done));
   });
@@ -138,8 +137,8 @@ void InstallWriter::Run::OfferStaged(Done<void> done) {
     const auto& own = self->offer_->own;
     const bool follows =
         !found->progress.continues || (own && own->offset == staged.log_start_offset);
-    if (follows && staged.applied <= self->base_->index) {
-      self->offer_->staged = {staged.end_offset, self->base_->proves(found->progress.origin),
+    if (follows && staged.applied <= self->base_.index) {
+      self->offer_->staged = {staged.end_offset, self->base_.proves(found->progress.origin),
                               staged.compactions > 0, found->last};
       self->progress_ = std::move(found->progress);
     }
@@ -201,8 +200,7 @@ void InstallWriter::Run::TakeBatches(const InstallPiece& piece, Done<void> done)
   if (Status status = AppendChunk(header, payload); !status)
     return Post(std::move(done), std::move(status));
   bytes_since_progress_ += payload.size();
-  if (base_ &&
-      bytes_since_progress_ >= std::min<std::size_t>(kProgressBytesMax, options_.segment_bytes))
+  if (bytes_since_progress_ >= std::min<std::size_t>(kProgressBytesMax, options_.segment_bytes))
     return KeepProgress(std::move(done));
   folder_->log().WhenPendingBelow(kStagedPendingMax, std::move(done));
 }
@@ -234,7 +232,7 @@ Status InstallWriter::Run::AppendChunk(Bytes header, const Slice& payload) {
 
 void InstallWriter::Run::KeepProgress(Done<void> done) {
   bytes_since_progress_ = 0;
-  InstallProgress progress{continues_, base_->origin, *state_};
+  InstallProgress progress{continues_, base_.origin, *state_};
   progress.manifest.log_start_offset = staged_from_;
   progress.manifest.epochs.clear();
   progress.manifest.producers.clear();
@@ -276,12 +274,12 @@ void InstallWriter::Run::Finish(Done<Manifest> done) {
 
 // The own log's last segment is not the last one any more: it is cut, completed and synced.
 void InstallWriter::Run::JoinOwn(Manifest staged, Callback<Manifest> done) {
-  const auto own = base_->own.core_.lock();
+  const auto own = base_.own.core_.lock();
   if (!own || own->closed) return done(ShutDown());
   auto sealed = [self = shared_from_this(), staged = std::move(staged),
                  done = std::move(done)](Result<Manifest> front) mutable {
     if (!front) return done(std::move(front));
-    const auto log = self->base_->own.core_.lock();
+    const auto log = self->base_.own.core_.lock();
     if (!log || log->end_offset != self->staged_from_)
       return done(Fail(ErrorCode::kUnavailable, "the log grew during the snapshot transfer"));
     self->pinned_ = log->segments;
@@ -295,7 +293,7 @@ void InstallWriter::Run::JoinOwn(Manifest staged, Callback<Manifest> done) {
 }
 
 InstallWriter::InstallWriter(LogEnvironment environment, LogOptions options, GroupId group,
-                             std::string directory, std::optional<InstallBase> base)
+                             std::string directory, InstallBase base)
     : run_(std::make_shared<Run>(environment, options, group, std::move(directory),
                                  std::move(base))) {}
 

@@ -95,7 +95,7 @@ void StagedFolder::Open(Manifest manifest) {
   manifest.directory = place_.path;
   environment_.open_files.ForgetFolder(place_.path);
   log_ = std::make_unique<PartitionLog>(environment_, options_, std::move(manifest));
-  if (place_.users) place_.users->push_back(log_->InUse());
+  place_.users->push_back(log_->InUse());
 }
 
 void StagedFolder::Examine(Callback<Found> done) {

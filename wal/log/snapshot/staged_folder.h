@@ -24,7 +24,7 @@ class StagedFolder : public std::enable_shared_from_this<StagedFolder> {
   struct Place {
     GroupId group;
     std::string path;
-    std::shared_ptr<StagingUsers> users;  // null: the folder is never resumed
+    std::shared_ptr<StagingUsers> users;
   };
   StagedFolder(LogEnvironment environment, LogOptions options, Place place)
       : environment_(environment), options_(options), place_(std::move(place)) {}

@@ -43,8 +43,8 @@ class LocalConditions : public replicas_test::ReplicasTest {
     });
   }
   std::int64_t StartAfterACheck(DeletionGate& gate) {
-    Retention retention({loop_, NullLog(), 1000, [] { return true; }, gate,
-                         [this](GroupId from) { return replicas_->WalkFrom(from); }});
+    Retention retention(
+        {loop_, NullLog(), 1000, gate, [this](GroupId from) { return replicas_->WalkFrom(from); }});
     scheduler_.RunFor(1500ms);
     return log().start_offset();
   }

@@ -144,8 +144,7 @@ TEST_F(DeletionGuardTest, AClockThatMovedFarDuringAStopNeedsAPeerOrAnHour) {
 
 TEST_F(DeletionGuardTest, ABrokerWithoutARecordTakesOverThePeersDoubt) {
   may_store_ = false;
-  answers_ = {{BrokerId{2}, 10min},
-              {BrokerId{3}, Fail(ErrorCode::kUnsupported, "earlier release")}};
+  answers_ = {{BrokerId{2}, 10min}, {BrokerId{3}, Fail(ErrorCode::kUnavailable, "no answer")}};
   EXPECT_EQ(After(100ms), "nothing");
   EXPECT_FALSE(guard_->clock().AnswerPeer()) << "it cannot vouch yet";
   EXPECT_EQ(After(9min), "by size");

@@ -49,13 +49,13 @@ class RepairWorld : public testing::Test {
   std::vector<GroupId> groups_;  // in order
   std::vector<GroupId> placed_;
   std::vector<GroupId> majorities_;  // that the leader has without this broker
-  bool leader_is_old_ = false;
+  bool leader_fails_ = false;
 
  private:
   bool OnCall(const std::optional<raft::Call>& call) {
     if (!call) return false;
     Result<Slice> answer = Slice::CopyOf(EncodePayload<Testimony>({.led_without = majorities_}));
-    if (leader_is_old_) answer = Fail(ErrorCode::kUnsupported, "unknown kind of call 21");
+    if (leader_fails_) answer = Fail(ErrorCode::kUnavailable, "the broker is starting");
     loop_.Post([this, correlation = call->correlation, answer] {
       calls_.OnAnswer(kLeader, {correlation, answer});
     });

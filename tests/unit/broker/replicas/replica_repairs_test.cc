@@ -76,10 +76,10 @@ TEST_F(ReplicaRepairsTest, NoReplicaIsGivenUpWhileTheGateRefuses) {
 
 TEST_F(ReplicaRepairsTest, ALeaderThatCannotSayIsWaitedFor) {
   fenced_ = {GroupId{2}};
-  leader_is_old_ = true;
+  leader_fails_ = true;
   scheduler_.RunFor(seconds(10));
   EXPECT_TRUE(placed_.empty());
-  leader_is_old_ = false;
+  leader_fails_ = false;
   scheduler_.RunFor(seconds(2));
   EXPECT_EQ(placed_.size(), 1u);
 }

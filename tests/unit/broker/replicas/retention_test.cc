@@ -22,7 +22,6 @@ class RetentionTest : public ReplicaTest {
         .loop = loop_,
         .log = NullLog(),
         .check_interval_ms = 10'000,
-        .allowed = [this] { return allowed_; },
         .gate = gate_,
         .first_from = [this](GroupId from) -> std::optional<WalkedReplica> {
           if (from.value > passed_over_) return std::nullopt;
@@ -47,7 +46,6 @@ class RetentionTest : public ReplicaTest {
 
   std::optional<Retention> retention_;
   std::size_t passed_over_ = 2 * LogWalk::kPerStep;  // so that a check takes several steps
-  bool allowed_ = true;
 };
 
 TEST_F(RetentionTest, OldRecordsGoAndTheProducerGoesOn) {
@@ -65,10 +63,6 @@ TEST_F(RetentionTest, OldRecordsGoAndTheProducerGoesOn) {
 TEST_F(RetentionTest, NothingGoesWhileSomethingIsInDoubt) {
   Start();
   Produce(0);
-  allowed_ = false;
-  PassACheck();
-  EXPECT_EQ(log_start(), 0) << "an older broker would bring it back";
-  allowed_ = true;
   gate_.is_open = false;
   PassACheck();
   EXPECT_EQ(log_start(), 0);

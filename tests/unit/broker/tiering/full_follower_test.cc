@@ -87,7 +87,6 @@ TEST_F(FullFollower, FindsTheRepairOfALostObjectThatKeepsItFull) {
   WriteRecords(20);
   MakeFollower();
   bucket_.objects.erase(ObjectAt(5));
-  image_->format_version = metadata::kFormatVersion;
   partition_->tiers()->objects()->Suspect(5);
   WriteRecords(40);
   FillDisk();

@@ -18,7 +18,6 @@ class LostObjects : public TieredReplica {
   }
 
   void Lose(int number) { bucket_.objects.erase(ObjectAt(number)); }
-  void AllowRepairs() { image_->format_version = metadata::kFormatVersion; }
   std::int64_t DropFor(Duration time) {
     settings_.remote.local_retention_bytes = 0;
     Pass(time);
@@ -66,12 +65,12 @@ TEST_F(LostObjects, NoObjectIsDeletedWhileTheGateRefuses) {
   EXPECT_EQ(bucket_.objects.size(), 39U);
 }
 
-TEST_F(LostObjects, TheirRecordsStayAndAreUploadedAgainFromVersion13On) {
+TEST_F(LostObjects, TheirRecordsStayAndAreUploadedAgain) {
+  may_upload_ = false;
   Lose(20);
   EXPECT_EQ(DropFor(30s), 20);
   EXPECT_TRUE(Warning().contains("offsets 20 to 20")) << Warning();
-  EXPECT_TRUE(Warning().contains("cluster upgrade"));
-  AllowRepairs();
+  may_upload_ = true;
   WriteExtents(20);
   EXPECT_EQ(DropFor(10s), 60);
   EXPECT_EQ(Unreadable(), Offsets());
@@ -79,7 +78,6 @@ TEST_F(LostObjects, TheirRecordsStayAndAreUploadedAgainFromVersion13On) {
 }
 
 TEST_F(LostObjects, ARestoreFindsTheRepairedCatalogAndRetentionTheReplacedObjects) {
-  AllowRepairs();
   ObjectAt(15)->second.bytes.pop_back();
   EXPECT_EQ(DropFor(20s), 40);
   EXPECT_EQ(Unreadable(), Offsets());
@@ -90,6 +88,7 @@ TEST_F(LostObjects, ARestoreFindsTheRepairedCatalogAndRetentionTheReplacedObject
 }
 
 TEST_F(LostObjects, AReplicaOutOfSyncKeepsTheRecordsButReportsNoLoss) {
+  may_upload_ = false;
   leader_states_.Yield(kGroup);
   leader_states_.Learn(
       {.group = kGroup, .term = Term{9}, .leader = kSecond.broker, .isr = {kSecond.broker}});
@@ -99,12 +98,12 @@ TEST_F(LostObjects, AReplicaOutOfSyncKeepsTheRecordsButReportsNoLoss) {
 }
 
 TEST_F(LostObjects, AnObjectWithAnotherFooterCountsAsLost) {
+  may_upload_ = false;
   ObjectAt(3)->second.bytes.end()[-5] ^= 1;
   EXPECT_EQ(DropFor(10s), 3);
 }
 
 TEST_F(LostObjects, AClaimComparesTheCatalogAndRefillsAnEmptiedBucket) {
-  AllowRepairs();
   bucket_.objects.clear();
   Claim();
   Pass(20s);
@@ -113,7 +112,6 @@ TEST_F(LostObjects, AClaimComparesTheCatalogAndRefillsAnEmptiedBucket) {
 }
 
 TEST_F(LostObjects, AFollowerUploadsWhatItsLeaderHasDropped) {
-  AllowRepairs();
   wal::Manifest manifest = Checkpoint();
   for (std::string name : disk_.Names()) {
     const auto bytes = disk_.ReadAll(name);
@@ -134,7 +132,6 @@ TEST_F(LostObjects, AFollowerUploadsWhatItsLeaderHasDropped) {
 }
 
 TEST_F(LostObjects, AfterATrimTheRestOfAPartlyLocalRangeIsUploadedAgain) {
-  AllowRepairs();
   log().local()->SetLocalStart(10);
   bucket_.objects.erase(ObjectAt(0), ObjectAt(20));
   EXPECT_EQ(DropFor(10s), 10);
@@ -146,7 +143,6 @@ TEST_F(LostObjects, AfterATrimTheRestOfAPartlyLocalRangeIsUploadedAgain) {
 }
 
 TEST_F(LostObjects, TheRestOfAPartlyLocalRangeStaysEvenOnAFullDisk) {
-  AllowRepairs();
   log().local()->SetLocalStart(10);
   bucket_.objects.erase(ObjectAt(0), ObjectAt(20));
   FillDisk();
@@ -156,7 +152,6 @@ TEST_F(LostObjects, TheRestOfAPartlyLocalRangeStaysEvenOnAFullDisk) {
 }
 
 TEST_F(LostObjects, TheUploadLagGrowsDuringARepair) {
-  AllowRepairs();
   Lose(20);
   bucket_.on_change = [this](ObjectCall, const std::string&) { may_upload_ = false; };
   EXPECT_EQ(DropFor(10s), 20);
@@ -166,7 +161,6 @@ TEST_F(LostObjects, TheUploadLagGrowsDuringARepair) {
 }
 
 TEST_F(LostObjects, TheUploadLagOutlastsAFailedRepair) {
-  AllowRepairs();
   Lose(20);
   may_upload_ = false;
   Write();
@@ -186,7 +180,6 @@ TEST_F(LostObjects, AFailedCheckBeforeADropIsAProblemButNoReadError) {
 }
 
 TEST_F(LostObjects, ADraftIsNotCommittedIfItsObjectsAreMissingToo) {
-  AllowRepairs();
   const wal::Catalog before = catalog();
   Lose(20);
   bucket_.on_change = [this, last = std::string()](ObjectCall, const std::string& key) mutable {
@@ -226,6 +219,7 @@ TEST_F(LostObjects, WhileTheStoreIsSilentOnlyADiskAtItsReserveDrops) {
 }
 
 TEST_F(LostObjects, ADiskAtItsReserveAsksFirstAndNeverDropsWhatIsReportedLost) {
+  may_upload_ = false;
   Lose(5);
   FillDisk();
   EXPECT_EQ(DropFor(10s), 5);
