@@ -8,6 +8,7 @@
 namespace kronika::wal {
 namespace {
 
+// Each layout adds a field at the end. Only the last one is written.
 constexpr std::uint32_t kMagic = 0x324d504b;             // "KPM2"
 constexpr std::uint32_t kMagicWithAborted = 0x334d504b;  // "KPM3"
 constexpr std::uint32_t kMagicWithShares = 0x344d504b;   // "KPM4"
@@ -110,17 +111,14 @@ std::string EncodeManifest(const Manifest& manifest) {
   body.Int(static_cast<std::uint32_t>(manifest.segments.size()));
   for (const auto& segment : manifest.segments) PutSegment(body, segment);
   body.Blob(manifest.replica).Blob(manifest.producers);
-  const bool with_aborted = !manifest.aborted.empty() && !KRONIKA_PLANTED("aborted-index-not-kept");
-  std::uint32_t magic = with_aborted ? kMagicWithAborted : kMagic;
-  if (!manifest.shares.empty()) magic = kMagicWithShares;
-  if (!manifest.catalog.empty()) magic = kMagicWithCatalog;
-  if (!manifest.mirror.empty()) magic = kMagicWithMirror;
-  if (magic != kMagic) manifest.aborted.Encode(body);
-  if (magic >= kMagicWithShares) body.Blob(manifest.shares);
-  if (magic >= kMagicWithCatalog) body.Blob(manifest.catalog);
-  if (magic >= kMagicWithMirror) body.Blob(manifest.mirror);
+  if (KRONIKA_PLANTED("aborted-index-not-kept")) {
+    AbortedIndex().Encode(body);
+  } else {
+    manifest.aborted.Encode(body);
+  }
+  body.Blob(manifest.shares).Blob(manifest.catalog).Blob(manifest.mirror);
   LeWriter out;
-  out.Int(magic);
+  out.Int(kMagicWithMirror);
   out.Int(crc32c::Value(AsBytes(body.out()))).Raw(AsBytes(body.out()));
   return out.Take();
 }

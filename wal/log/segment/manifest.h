@@ -4,13 +4,11 @@
 //
 // Pure; used from the partition's loop. Format (little-endian; blobs are u32 length and bytes):
 //
-//   u32 'KPM2'   u32 CRC-32C of all that follows
+//   u32 'KPM6'   u32 CRC-32C of all that follows
 //   identity, log, lists and blobs, in the order of the struct
 //
-// A log with aborted transactions has 'KPM3', and their index at the end. One that share groups
-// read has 'KPM4': that index, which may be empty, and behind it a blob with their state. A
-// tiered one has 'KPM5': both, and a blob with its catalog. One that is or was a mirror has 'KPM6':
-// all three, and a blob with the mirror's state.
+// It ends with the index of aborted transactions, and blobs for share groups, catalog and mirror.
+// DecodeManifest also reads 'KPM5' down to 'KPM2', each of which lacks one more of these four.
 // 1. Everything in it is of the same applied index: state, offsets, lengths.
 // 2. A segment's bytes beyond `bytes` do not exist for us; its side files likewise.
 #pragma once

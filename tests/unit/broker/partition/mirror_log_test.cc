@@ -453,13 +453,12 @@ TEST_F(MirrorLog, ASegmentThatOnlyFillsAGapAgesWithTheNext) {
 }
 
 TEST_F(MirrorLog, CheckpointsCarryTheState) {
-  EXPECT_EQ(partition_->log().mirror().Encode(), "") << "other logs keep their manifest format";
+  EXPECT_EQ(partition_->log().mirror().Encode(), "");
   Copy({By(7, 0, true)});
   Copy({At(9, 4)}, 5);
   EXPECT_TRUE(partition_->mirror()->Stop(1, MirrorStop::kDiverged, "why"));
   End();
   wal::Manifest manifest = Checkpoint();
-  EXPECT_TRUE(wal::EncodeManifest(manifest).starts_with("KPM6"));
   EXPECT_EQ(Open(manifest)->log().mirror().Encode(), partition_->log().mirror().Encode());
   manifest.mirror.pop_back();
   EXPECT_FALSE(Open(manifest)->replica().Status().readable);

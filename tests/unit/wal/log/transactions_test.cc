@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "base/crc32c.h"
 #include "compaction_world.h"
 #include "wal/marker.h"
 
@@ -38,16 +39,21 @@ TEST(AbortedIndex, FindsWhatAScanFinds) {
   }
 }
 
-// Earlier programs know only KPM2.
-TEST(AbortedIndex, OnlyAManifestWithEntriesHasTheNewNumber) {
+TEST(AbortedIndex, AManifestHasItInEveryLayoutButTheFirst) {
   Manifest manifest{.end_offset = 10, .segments = {{}}};
-  EXPECT_TRUE(EncodeManifest(manifest).starts_with("KPM2"));
+  // Each earlier layout lacks one more of the four counts at the end.
+  const auto in_layout = [&](char layout) {
+    std::string body = EncodeManifest(manifest).substr(8);
+    body.resize(body.size() - 4 * static_cast<std::size_t>('6' - layout));
+    return std::string("KPM") + layout + LeWriter().Int(crc32c::Value(AsBytes(body))).Take() + body;
+  };
+  EXPECT_TRUE(DecodeManifest(AsBytes(in_layout('2'))).value() == manifest);
   manifest.aborted.Add({7, 2, 9});
-  const std::string bytes = EncodeManifest(manifest);
-  EXPECT_TRUE(bytes.starts_with("KPM3"));
-  EXPECT_TRUE(bytes.ends_with(
+  EXPECT_TRUE(in_layout('3').ends_with(
       std::string_view("\1\0\0\0\7\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\11\0\0\0\0\0\0\0", 28)));
-  EXPECT_TRUE(DecodeManifest(AsBytes(bytes)).value() == manifest);
+  EXPECT_EQ(in_layout('6'), EncodeManifest(manifest));
+  for (const char layout : {'3', '4', '5', '6'})
+    EXPECT_TRUE(DecodeManifest(AsBytes(in_layout(layout))).value() == manifest) << layout;
   manifest.end_offset = 9;
   EXPECT_FALSE(DecodeManifest(AsBytes(EncodeManifest(manifest))));
 }
