@@ -35,7 +35,7 @@ void MakeManifestDurable(ReplicaLog& log, Callback<void> done, int tries = kMani
 // Ages chunks that wait to be written, and frees files that were deleted or replaced.
 class SegmentSweeper {
  public:
-  // The sweeper lives until `log` has ended.
+  // `log` ends before the sweeper is destroyed.
   explicit SegmentSweeper(ReplicaLog& log) : log_(log) {}
 
   void OnTimer(bool leads);

@@ -40,12 +40,11 @@ struct ReplicasEnvironment {
   Uuid directory;
   metadata::ConfigMap topic_defaults;
   metadata::BrokerSettings settings;
-  // Tells the controller that a group led here has carried out a wish; asked again until the image
-  // shows it.
+  // Reports a reassignment that a group led here has carried out; repeated until the image has it.
   std::function<void(GroupId, std::uint64_t metadata_index)> report_membership;
   // What a partition's records add up to; null for most.
   std::function<std::unique_ptr<PartitionState>(const metadata::PartitionRef& place)> make_state;
-  const DiskState* disk = nullptr;  // none: room is not looked at
+  const DiskState* disk = nullptr;  // none: room is not checked
   Rng* rng = nullptr;               // none: compaction hashes keys without a secret
   Workers* workers = nullptr;       // none: the loop checks all batches
   std::size_t tail_cache_bytes = 256 << 20;
