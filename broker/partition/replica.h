@@ -1,5 +1,5 @@
-// Replica: one replica of a topic-partition as the Kafka handlers see it, and what it has only while
-// it leads. Its ReplicaMachine (machine/replica_machine.h) owns it, and applies entries to its log.
+// Replica: one replica of a topic-partition as the Kafka handlers see it, and what it has only
+// while it leads. Its machine (machine/replica_machine.h) owns it, and applies entries to its log.
 //
 //   Append ──▶ leader, while there is one (leader.h) ──▶ the group
 //   Read ──▶ reader (log_reader.h) ──▶ the log

@@ -6,7 +6,7 @@
 //   kWaitsToSwap ─▶ kSwapping ─▶ kReadingState ┘                     │
 //                       ▲──────────────── a full install ────────────┘
 //
-// On the shard's loop. Damage that cannot be repaired fences this replica, and no other (SAFETY A11).
+// On the shard's loop. Damage beyond repair fences this replica, and no other (SAFETY A11).
 #pragma once
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 // has them made and removed (lifecycle/) as the metadata image says.
 //
 //   image ──delta──▶ create / remove / settings
-//   journal, store and image of the last run ──start/recovery.h──▶ restart / create / fence / forget
+//   journal, store and image of the last run ──Recover──▶ restart / create / fence / forget
 //
 // On the shard's loop; test builds check that in each lookup, and with each image.
 #pragma once

@@ -29,8 +29,6 @@ std::string DescribeDirRefusal(kafka::KafkaError error) {
     return java("KafkaStorage", "One of the directories is offline, or the target lacks room.");
   if (error == kInvalidReplicaAssignment)
     return java("InvalidReplicaAssignment", "The directory is cordoned.");
-  if (error == kUnsupportedVersion)
-    return java("UnsupportedVersion", "Run `kronika cluster upgrade` first.");
   return ExceptionOf(error).Describe();
 }
 

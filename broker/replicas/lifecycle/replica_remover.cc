@@ -60,8 +60,8 @@ void ReplicaRemover::Fence(GroupId group, const FencedReplica& replica) {
   environment_.groups.CloseGroup(group);
 }
 
-// Once, when every record of the last run was applied again. Until then StaysFenced() kept them: also those of replicas that had left this broker, with their
-// data, before it crashed.
+// Once, when every record of the last run was applied again. Until then StaysFenced() kept them:
+// also those of replicas that had left this broker, with their data, before it crashed.
 void ReplicaRemover::ForgetFencesOfOthers() {
   if (image_->applied < metadata_last_ || std::exchange(replayed_, true)) return;
   for (const auto& [group, replica] : std::map(fences_.all())) {
