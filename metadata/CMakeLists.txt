@@ -13,7 +13,7 @@ kronika_sources(kronika_metadata
   configs/config_definition.cc configs/topic_configs.cc configs/topic_config_table.cc configs/broker_configs.cc configs/live_configs.cc
   configs/refused_configs.cc controller/placement.cc controller/topic_rules.cc controller/create_topics.cc controller/delete_topics.cc
   controller/hidden_topics.cc controller/candidates.cc controller/create_partitions.cc controller/brokers/broker_changes.cc controller/voters.cc
-  controller/brokers/liveness.cc controller/raise_version.cc controller/moves.cc controller/alter_configs.cc controller/batch_limits.cc
+  controller/brokers/liveness.cc controller/raise_version.cc controller/moves.cc controller/alter_configs.cc
   controller/broker_states.cc controller/brokers/departures.cc controller/access_changes.cc identity/additions.cc identity/founding_access.cc
   identity/bootstrap.cc identity/identity.cc identity/identity_file.cc identity/life_book.cc identity/founding_advice.cc balance/commands.cc
   balance/even_bytes.cc balance/even_counts.cc balance/layout.cc balance/plan.cc balance/safety_goals.cc balance/schedule.cc

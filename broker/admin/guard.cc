@@ -11,7 +11,6 @@
 #include "broker/admin/sasl_logins.h"
 #include "broker/kafka/login/password_check.h"
 #include "broker/kafka/login/session_groups.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/rights.h"
 
 namespace kronika::broker::admin {
@@ -361,9 +360,7 @@ metadata::Caller Guard::CallerOf(const HttpRequest& request, std::string_view pr
   const Login* login = request.login != nullptr ? request.login->get() : nullptr;
   if (login == nullptr || login->principal != principal) return caller;
   caller.delegated = !login->delegation_token.empty();
-  const auto image = environment_.known().image;
-  if (login->token && image && image->format_version >= metadata::kVersionOfUserGroups)
-    caller.groups = login->token->groups;
+  if (login->token) caller.groups = login->token->groups;
   return caller;
 }
 

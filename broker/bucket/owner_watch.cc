@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/image/format_version.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -32,8 +30,6 @@ Duration OwnerWatch::recent() const {
 
 std::string_view OwnerWatch::WhyNoUploads() const {
   const metadata::ImagePtr image = environment_.image();
-  if (image->format_version < metadata::kVersionOfTiering)
-    return "the cluster's metadata version is too low: run `kronika cluster upgrade`";
   if (standing_ == Standing::kBehind || HasYielded(image->ownership)) {
     return "the bucket has ownership markers that are not in this cluster's metadata: this cluster "
            "is a clone or a stale copy, or another cluster has claimed its objects; see `kronika "
@@ -125,7 +121,7 @@ void OwnerWatch::Tick() {
   scope_.RunAfterPeriod(kWatchTick, [this] { Tick(); });
   if (MayUpload()) could_upload_at_ = scope_.Now();
   const metadata::ImagePtr image = environment_.image();
-  if (listing_ || image->format_version < metadata::kVersionOfTiering) return;
+  if (listing_ || image->format_version == 0) return;  // 0: the cluster is not founded yet
   const metadata::OwnerMark newest = NewestMark(image->ownership);
   const bool first_marks =
       standing_ == Standing::kUnmarked &&

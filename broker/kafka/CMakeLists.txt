@@ -11,7 +11,7 @@ kronika_sources(kronika_broker UNIT requests
   api/09_offset_fetch.cc
   api/11_join_group.cc api/12_heartbeat.cc api/14_sync_group.cc api/22_init_producer_id.cc api/24_add_partitions_to_txn.cc
   api/25_add_offsets_to_txn.cc api/26_end_txn.cc api/27_write_txn_markers.cc api/28_txn_offset_commit.cc
-  api/68_consumer_group_heartbeat.cc api/features.cc records/fetch_call.cc records/fetch_session.cc api/76_share_group_heartbeat.cc
+  api/68_consumer_group_heartbeat.cc records/fetch_call.cc records/fetch_session.cc api/76_share_group_heartbeat.cc
   api/78_share_fetch.cc api/79_share_acknowledge.cc api/share_call.cc api/share_fetch_call.cc api/offsets_to_commit.cc
   records/shard/shard_append.cc records/shard/shard_read.cc records/fetch_round.cc)
 kronika_sources(kronika_broker UNIT admin_requests

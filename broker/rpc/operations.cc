@@ -12,7 +12,6 @@
 #include "metadata/controller/tokens/token_changes.h"
 #include "metadata/identity/additions.h"
 #include "metadata/identity/identity.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/own_topic_ids.h"
 #include "proto/controller.pb.h"
 
@@ -38,7 +37,6 @@ static_assert(std::ranges::all_of(kSpecs, IsUsedOnce, &OperationSpec::kind) &&
 }  // namespace
 
 Result<metadata::Records> ClaimBucket::Decide(const View& view, const Request& request) {
-  KRONIKA_TRY(metadata::NeedsFormatVersion(view.image, metadata::kVersionOfTiering));
   KRONIKA_ASSIGN(auto records, metadata::DecodeRecords(AsBytes(request.records())));
   const auto* claim =
       records.size() == 1 ? std::get_if<metadata::BucketClaimed>(&records.front()) : nullptr;
@@ -100,10 +98,6 @@ bool CreatePartitions::IsVisible(const LocalView& local, const Request& request,
 void DeleteTopics::Prepare(const LocalView& local, Request& request) {
   const metadata::Image& image = *local.image;
   for (auto& topic : request) {
-    // Before that version every deletion is for good, and the controller may know no intents.
-    if (image.format_version < metadata::kVersionOfUndelete &&
-        topic.intent == metadata::DeleteIntent::kForGood)
-      topic.intent = metadata::DeleteIntent::kDelete;
     const auto known = topic.name.empty() ? image.FindTopic(topic.id) : image.FindTopic(topic.name);
     if (!known) continue;
     for (const auto& partition : known->partitions) {
@@ -189,7 +183,6 @@ Result<metadata::Records> AlterQuotas::Decide(const View& view, const Request& r
 }
 
 Result<Plan<ChangeToken::Response>> ChangeToken::Decide(const View& view, const Request& request) {
-  KRONIKA_TRY(metadata::NeedsFormatVersion(view.image, metadata::kVersionOfDelegationTokens));
   metadata::TokenDecision decision;
   if (request.has_renew()) {
     decision = metadata::RenewToken(view, request.hmac_digest(), request.period_ms());

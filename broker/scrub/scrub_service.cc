@@ -7,7 +7,6 @@
 
 #include "broker/rpc/peer_calls.h"
 #include "broker/scrub/shard/scrub_parts.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -41,10 +40,7 @@ void ScrubService::Serve(Handler handler) {
 ScrubService::ScrubService(Environment environment)
     : environment_(std::move(environment)),
       progress_({environment_.running, environment_.kv, environment_.log, environment_.shards.map(),
-                 [this] {
-                   return !scope_.ended() && !environment_.held() &&
-                          environment_.image()->format_version >= metadata::kVersionOfScrubRecords;
-                 }}) {
+                 [this] { return !scope_.ended() && !environment_.held(); }}) {
   Serve<rpc::Check>([this](BrokerId, const CheckQuestion& question, Callback<CheckReport> done) {
     AskShards(question, std::move(done));
   });

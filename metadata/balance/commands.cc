@@ -5,22 +5,18 @@
 
 #include <algorithm>
 
-#include "metadata/image/format_version.h"
-
 namespace kronika::metadata {
 
 Result<Records> SetBalanceMode(const Image& image, std::string_view name) {
   for (const auto mode : {BalanceMode::kOff, BalanceMode::kRepair, BalanceMode::kFull}) {
     if (NameOf(mode) != name) continue;
     if (mode == image.balance_mode) return Records{};
-    KRONIKA_TRY(NeedsFormatVersion(image, kVersionOfBalance));
     return Records{BalanceModeSet{mode}};
   }
   return Fail(ErrorCode::kInvalidArgument, "the balancer mode must be off, repair or full");
 }
 
 Result<Records> ReleasePins(const Image& image, std::string_view topic, std::int32_t partition) {
-  KRONIKA_TRY(NeedsFormatVersion(image, kVersionOfBalance));
   const TopicPtr found = image.FindTopic(topic);
   if (!found) return Fail(ErrorCode::kNotFound, "there is no such topic");
   if (partition < kAllPartitions || partition >= std::ssize(found->partitions)) {

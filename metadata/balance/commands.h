@@ -1,6 +1,6 @@
 // What an operator decides about balancing. Pure; any thread.
 //
-// Both fail with kUnsupported before metadata version 9, and give no records if nothing changes.
+// Both give no records if nothing changes.
 #pragma once
 
 #include <cstdint>

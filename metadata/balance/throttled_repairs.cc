@@ -7,7 +7,6 @@
 
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/moves.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::metadata {
 namespace {
@@ -21,13 +20,10 @@ std::string DescribeThrottle(const Image& image, BrokerId broker, std::string_vi
   std::string lift = set ? fmt::format("--reset {}", name) : fmt::format("{}={}", name, kLongMax);
   if (set && set->source == ConfigSource::kDynamicBroker)
     lift = fmt::format("--broker {} {}", broker.value, lift);
-  std::string out = fmt::format(
-      "a repair is throttled to {} bytes per second; `kronika config set {}` removes the throttle",
-      rate, lift);
-  if (image.format_version >= kVersionOfCordons)
-    out += fmt::format(", and `kronika config set {}=false` exempts all repairs",
-                       kRepairThrottledConfig);
-  return out;
+  return fmt::format(
+      "a repair is throttled to {} bytes per second; `kronika config set {}` removes the throttle, "
+      "and `kronika config set {}=false` exempts all repairs",
+      rate, lift, kRepairThrottledConfig);
 }
 
 }  // namespace

@@ -6,7 +6,6 @@
 
 #include "base/text/normal_path.h"
 #include "metadata/configs/topic_policy.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::metadata {
 namespace {
@@ -114,7 +113,6 @@ std::span<const ConfigDefinition> AccessSwitches() {
 }
 
 bool IsAccessSwitchOn(const Image& image, std::string_view name) {
-  if (image.format_version < kVersionOfAccessConfigs) return false;
   const auto* set = image.broker_configs.Find(std::pair(std::string(), std::string(name)));
   return ConfigAsBool(set != nullptr ? *set : FindConfig(kAccessSwitches, name)->default_value);
 }

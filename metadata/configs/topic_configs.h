@@ -28,7 +28,7 @@ inline constexpr std::string_view kRestoreConfig = "kronika.restore";
 // Beside it in CreateTopics: "<cluster id>/<topic id>,...". It is kept as Topic::origins.
 inline constexpr std::string_view kRestoreOriginsConfig = "kronika.restore.origins";
 inline constexpr std::string_view kRemoteStorageConfig = "remote.storage.enable";
-// Rows of the table that need kVersionOfShareGroups.
+// Rows of the table that share groups use.
 inline constexpr std::string_view kDeliveryHeadersConfig = "kronika.delivery.headers";
 inline constexpr std::string_view kTakesDeadLettersConfig = "errors.deadletterqueue.group.enable";
 // A row of the table, or one of the configs without a broker default. Null: neither.

@@ -10,7 +10,6 @@
 #include "base/text/utf8.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/access/lockout.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/mirror_lookup.h"
 #include "metadata/image/rights.h"
 #include "metadata/store/codec.h"
@@ -214,19 +213,6 @@ std::optional<Refusal> CheckAccessChange(const AccessChange& change) {
   return std::visit([](const auto& one) { return Check(one); }, change);
 }
 
-std::optional<Refusal> CheckAccessChange(const Image& image, const AccessChange& change) {
-  if (auto wrong = CheckAccessChange(change)) return wrong;
-  const auto* added = std::get_if<AclAdded>(&change);
-  if (added == nullptr || !(IsMembership(added->acl) || IsRange(added->acl.host)))
-    return std::nullopt;
-  const Status known = NeedsFormatVersion(image, kVersionOfUserGroups);
-  if (known) return std::nullopt;
-  return Refusal{
-      .code = RefusalCode::kUnsupportedVersion,
-      .text = fmt::format("{}: {}", IsMembership(added->acl) ? "user groups" : "address ranges",
-                          known.error().text)};
-}
-
 std::optional<Refusal> CheckGroupCount(const Image& image, const std::string& member,
                                        std::size_t added) {
   if (image.acls.GroupsOf(member).size() + added <= kUserGroupsMax) return std::nullopt;
@@ -235,11 +221,10 @@ std::optional<Refusal> CheckGroupCount(const Image& image, const std::string& me
 }
 
 Result<AccessPlan> ChangeAccess(const ControllerView& view, std::span<const AccessChange> changes) {
-  KRONIKA_TRY(NeedsFormatVersion(view.image, kVersionOfRights));
   AccessPlan plan;
   Planner planner(view.image, plan.records);
   for (const AccessChange& change : changes) {
-    const auto wrong = CheckAccessChange(view.image, change);
+    const auto wrong = CheckAccessChange(change);
     plan.results.push_back(wrong ? AccessResult{.refusal = wrong} : std::visit(planner, change));
     if (planner.TooMuch()) break;
   }
@@ -265,14 +250,7 @@ std::optional<Refusal> CheckAccessConfig(const ControllerView& view, std::string
   if (!subject.empty())
     return Invalid(fmt::format(
         "{} applies to the whole cluster: set it as the default of all brokers", config.name));
-  if (config.name != kRightsConfig) {
-    const Status known = NeedsFormatVersion(view.image, kVersionOfAccessConfigs);
-    if (known) return std::nullopt;
-    return Refusal{.code = RefusalCode::kInvalidConfig,
-                   .text = fmt::format("{}: {}", config.name, known.error().text)};
-  }
-  if (const Status known = NeedsFormatVersion(view.image, kVersionOfRights); !known)
-    return Refusal{.code = RefusalCode::kUnsupportedVersion, .text = known.error().text};
+  if (config.name != kRightsConfig) return std::nullopt;
   const auto has = [&](Operation operation) {
     return HasRight(view.image, view.caller, operation, kClusterResource);
   };

@@ -26,17 +26,15 @@ struct AccessPlan {
   std::vector<AccessResult> results;  // one a change, in order
 };
 
-// What is wrong with a change in any cluster. Only a change that passes can be encoded.
+// What is wrong with a change. Only a change that passes can be encoded.
 std::optional<Refusal> CheckAccessChange(const AccessChange& change);
-// The same, and what the cluster's metadata version does not allow yet.
-std::optional<Refusal> CheckAccessChange(const Image& image, const AccessChange& change);
 // Whether `member` may join that many more user groups.
 std::optional<Refusal> CheckGroupCount(const Image& image, const std::string& member,
                                        std::size_t added);
 std::optional<Refusal> CheckUser(const std::string& user, ScramMechanism mechanism);
 
 // Each change is judged by the image as it is, and all that pass are one batch. An error means that
-// nothing is done. kUnsupported: the metadata version; kInvalidArgument: too much at once.
+// nothing is done. kInvalidArgument: too much at once.
 // If the batch would lock everybody out (access/lockout.h), all its changes are refused.
 Result<AccessPlan> ChangeAccess(const ControllerView& view, std::span<const AccessChange> changes);
 

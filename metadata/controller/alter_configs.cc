@@ -17,7 +17,6 @@
 #include "metadata/configs/refused_configs.h"
 #include "metadata/configs/schemas_topic.h"
 #include "metadata/controller/access_changes.h"
-#include "metadata/controller/batch_limits.h"
 #include "metadata/controller/group_config_planner.h"
 #include "metadata/controller/moves.h"
 #include "metadata/controller/policy_rules.h"
@@ -31,8 +30,6 @@
 
 namespace kronika::metadata {
 namespace {
-
-constexpr std::string_view kMessageBytes = "message.max.bytes";
 
 // With the nearest name that there is.
 Refusal RefuseUnknown(std::span<const ConfigDefinition> table, const std::string& name) {
@@ -96,13 +93,6 @@ std::optional<Refusal> KeepRestoreMark(const Topic& topic, const AlterRequest& r
                             kept ? kRestoreOriginsConfig : kRestoreConfig));
 }
 
-std::vector<std::vector<BrokerId>> PlacesOfAll(const Topic& topic) {
-  std::vector<std::vector<BrokerId>> out;
-  for (const auto& partition : topic.partitions)
-    out.push_back(PlacesOf(partition->members).replicas);
-  return out;
-}
-
 std::optional<Refusal> PlanTopic(const ControllerView& view, const PolicyRules& policies,
                                  const Topic& topic, const AlterRequest& request,
                                  Records& records) {
@@ -127,7 +117,6 @@ std::optional<Refusal> PlanTopic(const ControllerView& view, const PolicyRules& 
   }
   CheckedConfigs checked = CheckTopicConfigs(given);
   if (checked.refusal) return std::move(checked.refusal);
-  if (auto large = CheckBatchBytes(view, checked.configs, PlacesOfAll(topic))) return large;
   for (auto& config : checked.configs) {
     if (auto wrong = CheckVersionOfConfig(view.image, config.name)) return wrong;
     wanted[config.name] = std::move(config.value);
@@ -138,8 +127,8 @@ std::optional<Refusal> PlanTopic(const ControllerView& view, const PolicyRules& 
   for (const auto& [name, value] : wanted) all.push_back({name, value});
   Topic after{.name = topic.name, .configs = std::move(all), .keeps_all = topic.keeps_all};
   if (auto wrong = ApplyProtection(view, &topic, after)) return wrong;
-  if (auto wrong = CheckShareConfigsOfTopic(view.image, after.configs)) return wrong;
-  if (auto wrong = CheckSchemaConfigs(view.image, after, topic.partitions.size())) return wrong;
+  if (auto wrong = CheckShareConfigsOfTopic(after.configs)) return wrong;
+  if (auto wrong = CheckSchemaConfigs(after, topic.partitions.size())) return wrong;
   if (auto wrong = CheckTiering(view, &topic, after)) return wrong;
   if (auto wrong = policies.Check({.before = &topic, .after = after})) return wrong;
   const auto set = [&](const std::string& name, std::optional<std::string> value) {
@@ -174,10 +163,7 @@ std::optional<Refusal> CheckBrokerValue(const ControllerView& view, const Config
   *value = NormalConfigValue(known, *value);
   if (auto checked = CheckConfig(known, *value); !checked)
     return Refuse(RefusalCode::kInvalidConfig, checked.error().text);
-  if (auto wrong = CheckVersionOfConfig(view.image, known.name)) return wrong;
-  if (known.name != kMessageBytes) return std::nullopt;
-  return CheckBatchBytes(view, static_cast<std::uint64_t>(ConfigAsInt(*value)),
-                         view.image.RegisteredBrokers());
+  return CheckVersionOfConfig(view.image, known.name);
 }
 
 class BrokerPlanner {

@@ -7,7 +7,6 @@
 
 #include "base/text/utf8.h"
 #include "metadata/controller/refuse.h"
-#include "metadata/image/format_version.h"
 #include "metadata/store/codec.h"
 
 namespace kronika::metadata {
@@ -54,7 +53,6 @@ Status CheckQuota(const QuotaSet& change) {
 }
 
 Result<Records> AlterQuotas(const ControllerView& view, std::span<const QuotaSet> changes) {
-  KRONIKA_TRY(NeedsFormatVersion(view.image, kVersionOfQuotas));
   Records out;
   std::size_t added = 0;
   for (const QuotaSet& change : changes) {

@@ -18,7 +18,7 @@ inline constexpr std::size_t kQuotaNameBytesMax = 1024;
 Status CheckQuotaEntity(const QuotaEntity& entity);
 Status CheckQuota(const QuotaSet& change);
 
-// All changes or none. kUnsupported: the metadata version; kInvalidArgument: a wrong change, or too
+// All changes or none. kInvalidArgument: a wrong change, or too
 // many.
 Result<Records> AlterQuotas(const ControllerView& view, std::span<const QuotaSet> changes);
 

@@ -10,7 +10,6 @@
 #include "base/text/name_list.h"
 #include "metadata/controller/refuse.h"
 #include "metadata/image/directory_claim.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::metadata {
 namespace {
@@ -89,7 +88,6 @@ Status CheckTakenBack(const Image& image, const Broker& broker) {
 }  // namespace
 
 Result<Records> ChangeBrokerState(const ControllerView& view, BrokerId broker, StateChange change) {
-  KRONIKA_TRY(NeedsFormatVersion(view.image, kVersionOfMoves));
   const Broker* known = view.image.FindBroker(broker);
   if (!known) return Fail(ErrorCode::kNotFound, fmt::format("there is no broker {}", broker.value));
   const BrokerState state = known->state;

@@ -37,14 +37,13 @@ enum class RefusalCode : std::uint8_t {
   kInvalidRequest,
   kPolicyViolation,  // too large for one metadata entry; of a deletion: it is disabled
   kNoReassignment,
-  kUnsupportedVersion,  // the cluster's metadata version is too old for it
-  // From metadata version 3 on:
+  kUnsupportedVersion,  // unused; the numbers travel between brokers
   kTopicDenied,
   kClusterDenied,
   kUnknownUser,
   kUnknownMechanism,
   kUnacceptableCredential,
-  kGroupDenied,  // from metadata version 10 on
+  kGroupDenied,
 };
 
 struct Refusal {
@@ -64,7 +63,7 @@ struct ControllerView {
   BrokerSettings settings;
   std::uint64_t entry_bytes_max = 2 << 20;
   std::map<BrokerId, std::uint32_t> known_versions = {};  // of the live: metadata versions
-  // The largest batch that a broker's journal takes, as it said last (batch_limits.h).
+  // The largest batch that a broker's journal takes, as it said last.
   std::map<BrokerId, std::uint64_t> batch_bytes_max = {};
   std::vector<BrokerId> away = {};      // not heard of for so long that nobody should wait for them
   Caller caller = {};                   // who asks for the decision

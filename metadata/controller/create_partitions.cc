@@ -7,7 +7,6 @@
 
 #include "base/plural.h"
 #include "metadata/configs/schemas_topic.h"
-#include "metadata/controller/batch_limits.h"
 #include "metadata/controller/candidates.h"
 #include "metadata/controller/controller.h"
 #include "metadata/controller/group_ids.h"
@@ -16,7 +15,6 @@
 #include "metadata/controller/policy_rules.h"
 #include "metadata/controller/refuse.h"
 #include "metadata/controller/topic_rules.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/mirror_lookup.h"
 #include "metadata/image/rights.h"
 
@@ -51,8 +49,6 @@ class PartitionPlanner {
     }
     if (result.refusal) return result;
     PartitionsAdded added = Add(*topic, request);
-    result.refusal = CheckBatches(*topic, added);
-    if (result.refusal) return result;
     group_ids_.Assign(request.name, added.partitions);
     group_ids_.Reserve(request.name, added.partitions);
     result.id = topic->id;
@@ -64,8 +60,6 @@ class PartitionPlanner {
 
  private:
   std::optional<Refusal> Check(const Topic& topic, const TopicRequest& request) {
-    if (auto known = NeedsFormatVersion(view_.image, kVersionOfPartitions); !known)
-      return Refuse(RefusalCode::kUnsupportedVersion, known.error().text);
     if (topic.internal()) {
       return Refuse(RefusalCode::kInvalidRequest,
                     "The partition count of an internal topic cannot change, because it determines "
@@ -132,21 +126,13 @@ class PartitionPlanner {
     return std::nullopt;
   }
 
-  std::optional<Refusal> CheckBatches(const Topic& topic, const PartitionsAdded& added) const {
-    std::vector<std::vector<BrokerId>> places;
-    for (const auto& partition : added.partitions) places.push_back(BrokersOf(partition.replicas));
-    return CheckBatchBytes(view_, topic.configs, places);
-  }
-
   PartitionsAdded Add(const Topic& topic, const TopicRequest& request) {
     const auto added = request.partitions - static_cast<std::int32_t>(topic.partitions.size());
     const auto placed =
         request.assignment.empty()
             ? Place(candidates_.brokers, added, static_cast<std::int32_t>(FactorOf(topic)), load_)
             : request.assignment;
-    return {.topic = topic.id,
-            .partitions = PlacedOn(placed, !request.assignment.empty() &&
-                                               view_.image.format_version >= kVersionOfBalance)};
+    return {.topic = topic.id, .partitions = PlacedOn(placed, !request.assignment.empty())};
   }
 
   const ControllerView& view_;

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "metadata/configs/topic_configs.h"
-#include "metadata/controller/batch_limits.h"
 #include "metadata/controller/candidates.h"
 #include "metadata/controller/controller.h"
 #include "metadata/controller/group_ids.h"
@@ -62,7 +61,6 @@ class TopicPlanner {
       return Refused(result, std::move(*refusal));
     auto configs = CheckTopicConfigs(request.configs);
     if (configs.refusal) return Refused(result, std::move(*configs.refusal));
-    if (auto refusal = CheckRestore(configs.configs)) return Refused(result, std::move(*refusal));
     for (const ConfigValue& config : configs.configs) {
       if (auto refusal = CheckVersionOfConfig(image_, config.name))
         return Refused(result, std::move(*refusal));
@@ -70,14 +68,13 @@ class TopicPlanner {
     Topic wanted{.name = request.name, .configs = std::move(configs.configs)};
     if (auto refusal = ApplyProtection(view_, nullptr, wanted))
       return Refused(result, std::move(*refusal));
-    if (auto refusal = CheckShareConfigsOfTopic(image_, wanted.configs))
+    if (auto refusal = CheckShareConfigsOfTopic(wanted.configs))
       return Refused(result, std::move(*refusal));
     if (auto refusal = CheckTiering(view_, nullptr, wanted))
       return Refused(result, std::move(*refusal));
     auto refusal = request.assignment.empty() ? CheckCounts(request, result)
                                               : CheckAssignment(request, result);
-    if (!refusal)
-      refusal = CheckSchemaConfigs(image_, wanted, static_cast<std::size_t>(result.partitions));
+    if (!refusal) refusal = CheckSchemaConfigs(wanted, static_cast<std::size_t>(result.partitions));
     if (!refusal) {
       refusal = policies_.Check({.after = wanted,
                                  .partitions = result.partitions,
@@ -163,13 +160,6 @@ class TopicPlanner {
     return std::ranges::count(configs, kRestoreConfig, &ConfigValue::name) > 0;
   }
 
-  std::optional<Refusal> CheckRestore(const std::vector<ConfigValue>& configs) const {
-    if (!IsRestored(configs)) return std::nullopt;
-    const Status known = NeedsFormatVersion(image_, kVersionOfRestore);
-    if (known) return std::nullopt;
-    return Refuse(RefusalCode::kInvalidConfig, known.error().text);
-  }
-
   // A restore gives its largest batch as the ceiling, and has to be refused before it begins.
   std::optional<Refusal> CheckRestoredBytes(
       const std::vector<ConfigValue>& configs,
@@ -220,22 +210,14 @@ class TopicPlanner {
     const auto placed = request.assignment.empty()
                             ? Place(brokers_, result.partitions, result.replication_factor, load)
                             : request.assignment;
-    if (auto refusal = CheckBatchBytes(view_, configs, placed))
-      return Refused(result, std::move(*refusal));
     if (auto refusal = CheckRestoredBytes(configs, placed))
       return Refused(result, std::move(*refusal));
     TopicCreated record{.name = request.name, .topic = request.id, .configs = std::move(configs)};
     if (auto refusal = adoptions_.Take(record)) return Refused(result, std::move(*refusal));
-    record.partitions =
-        PlacedOn(placed, !request.assignment.empty() && image_.format_version >= kVersionOfBalance);
+    record.partitions = PlacedOn(placed, !request.assignment.empty());
     group_ids_.Assign(request.name, record.partitions);
-    record.default_replicas = request.assignment.empty() && request.replication_factor == -1 &&
-                              image_.format_version >= kVersionOfLateFounders;
-    // In earlier versions a hidden topic of the name ends: the two would have the same folders.
+    record.default_replicas = request.assignment.empty() && request.replication_factor == -1;
     Records added;
-    const auto hidden = image_.FindHiddenTopic(request.name);
-    if (hidden && image_.format_version < kVersionOfUndeleteAs)
-      added.emplace_back(RemovalOf(*hidden));
     if (IsRestored(record.configs)) SkipProducerIds(request.id, added);
     added.emplace_back(std::move(record));
     const std::size_t bytes = EncodeRecords(added).size();

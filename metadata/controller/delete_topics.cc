@@ -10,7 +10,6 @@
 #include "metadata/controller/hidden_topics.h"
 #include "metadata/controller/policy_rules.h"
 #include "metadata/controller/topic_rules.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/losses.h"
 #include "metadata/image/rights.h"
 #include "proto/kafka/constants.h"
@@ -22,8 +21,7 @@ namespace {
 // topic with a lost partition has no other way out.
 bool HoldsTransactions(const Image& image, const Topic& topic) {
   const auto is_lost = [&](const auto& partition) { return IsLost(image, partition->members); };
-  return topic.name == kafka::kTransactionTopic && image.format_version >= kVersionOfTransactions &&
-         std::ranges::none_of(topic.partitions, is_lost);
+  return topic.name == kafka::kTransactionTopic && std::ranges::none_of(topic.partitions, is_lost);
 }
 
 // Null: there is none that the intent can mean.
@@ -94,8 +92,7 @@ Record Deletion(const ControllerView& view, const DeleteRequest& request, const 
     highest = std::max(highest, partition->epoch_floor);
   const Term floor = highest + kEpochFloorMargin;
   const std::int64_t grace_ms = view.settings.delete_topic_grace_ms;
-  const bool kept = request.intent == DeleteIntent::kDelete && grace_ms > 0 && !topic.internal() &&
-                    view.image.format_version >= kVersionOfUndelete;
+  const bool kept = request.intent == DeleteIntent::kDelete && grace_ms > 0 && !topic.internal();
   if (!kept && request.intent != DeleteIntent::kRename)
     return TopicDeleted{.topic = topic.id, .epoch_floor = floor};
   return TopicHidden{.topic = topic.id,
@@ -190,8 +187,6 @@ class DeletionPlanner {
   }
 
   std::optional<Refusal> CheckNewName(const std::string& name) const {
-    if (auto known = NeedsFormatVersion(view_.image, kVersionOfUndeleteAs); !known)
-      return Refusal{.code = RefusalCode::kUnsupportedVersion, .text = known.error().text};
     if (!Topic{.name = name}.internal()) return CheckNewTopicName(names_, name);
     return Refusal{.code = RefusalCode::kInvalidTopicName,
                    .text = fmt::format("'{}' is the name of an internal topic.", name)};

@@ -10,7 +10,6 @@
 #include "metadata/configs/topic_configs.h"
 #include "metadata/controller/refuse.h"
 #include "metadata/controller/topic_rules.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/rights.h"
 #include "metadata/store/codec.h"
 
@@ -18,7 +17,7 @@ namespace kronika::metadata {
 namespace {
 
 // As in Kafka, deleting an unknown config is no error.
-Status ApplyGroupChange(const Image& image, const ConfigChange& change, ConfigValues& wanted) {
+Status ApplyGroupChange(const ConfigChange& change, ConfigValues& wanted) {
   SetConfig(wanted, change.name, std::nullopt);
   if (change.operation == ConfigOperation::kDelete) return {};
   const ConfigDefinition* known = FindConfig(GroupConfigs(), change.name);
@@ -27,10 +26,6 @@ Status ApplyGroupChange(const Image& image, const ConfigChange& change, ConfigVa
       return Refused(change.name + " is a topic config, not a group config");
     return CheckConfigs(GroupConfigs(), {{change.name, ""}});
   }
-  if (change.name.starts_with("streams."))
-    KRONIKA_TRY(NeedsFormatVersion(image, kVersionOfStreamsGroups));
-  if (!change.name.starts_with("consumer."))
-    KRONIKA_TRY(NeedsFormatVersion(image, kVersionOfShareGroups));
   if (change.operation != ConfigOperation::kSet && known->type == ConfigType::kList)
     return Refused(change.name + " can only be set or deleted as a whole");
   if (change.operation != ConfigOperation::kSet)
@@ -84,8 +79,6 @@ Records RecordsOfGroup(const std::string& group, std::span<const ConfigValue> ow
 }  // namespace
 
 std::optional<Refusal> GroupConfigPlanner::CheckSubject(const std::string& group) const {
-  if (const Status known = NeedsFormatVersion(view_.image, kVersionOfGroupConfigs); !known)
-    return Refuse(RefusalCode::kUnsupportedVersion, known.error().text);
   if (!IsAllowed(view_.image, view_.caller, Operation::kAlterConfigs,
                  {ResourceType::kGroup, group}))
     return Denial(RefusalCode::kGroupDenied);
@@ -119,7 +112,7 @@ std::optional<Refusal> GroupConfigPlanner::Plan(const AlterRequest& request, Rec
   ConfigValues wanted;
   if (!request.replaces_all) wanted.assign(own.begin(), own.end());
   for (const ConfigChange& change : request.changes) {
-    if (const Status applied = ApplyGroupChange(view_.image, change, wanted); !applied)
+    if (const Status applied = ApplyGroupChange(change, wanted); !applied)
       return Refuse(RefusalCode::kInvalidConfig, applied.error().text);
   }
   if (auto wrong = CheckTimes(wanted)) return wrong;

@@ -6,7 +6,6 @@
 #include <bit>
 #include <numeric>
 
-#include "metadata/image/format_version.h"
 #include "proto/kafka/constants.h"
 
 namespace kronika::metadata {
@@ -81,13 +80,14 @@ GroupId CheapestGroupId(GroupId next, const SlotCosts& of_topic, const SlotCosts
 
 GroupIdAllocator::GroupIdAllocator(const Image& image) : image_(image), next_(image.next_group) {
   image.topics.ForEach([this](const Uuid&, const TopicPtr& topic) {
-    if (!topic->hidden && ChoosesSlots(topic->name)) CountInSlots(*topic, loads_);
+    if (!topic->hidden && !topic->internal()) CountInSlots(*topic, loads_);
   });
 }
 
 void GroupIdAllocator::Assign(std::string_view topic, std::span<PartitionPlaced> partitions) const {
   GroupId next = next_;
-  if (!ChoosesSlots(topic)) {
+  // Internal topics are on the main shard, whatever their slots are.
+  if (kafka::IsInternalTopic(topic)) {
     for (PartitionPlaced& partition : partitions) partition.group = {next.value++};
     return;
   }
@@ -116,14 +116,9 @@ void GroupIdAllocator::Assign(std::string_view topic, std::span<PartitionPlaced>
 void GroupIdAllocator::Reserve(std::string_view topic,
                                std::span<const PartitionPlaced> partitions) {
   for (const PartitionPlaced& partition : partitions) {
-    if (ChoosesSlots(topic)) CountInSlot(partition.group, partition.replicas, loads_);
+    if (!kafka::IsInternalTopic(topic)) CountInSlot(partition.group, partition.replicas, loads_);
     next_ = {partition.group.value + 1};
   }
-}
-
-// Internal topics are on the main shard, whatever their slots are.
-bool GroupIdAllocator::ChoosesSlots(std::string_view topic) const {
-  return image_.format_version >= kVersionOfShards && !kafka::IsInternalTopic(topic);
 }
 
 }  // namespace kronika::metadata

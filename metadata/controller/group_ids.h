@@ -7,7 +7,7 @@
 // Pure; any thread.
 // 1. Ids rise, and at most 63 are skipped for a partition.
 // 2. Ids are skipped only if that improves the spread, and more of them only for a larger gain.
-// 3. Ids are consecutive before metadata version 17, for internal topics, and above 2^31.
+// 3. Ids are consecutive for internal topics, and above 2^31.
 #pragma once
 
 #include <array>
@@ -40,8 +40,6 @@ class GroupIdAllocator {
   void Reserve(std::string_view topic, std::span<const PartitionPlaced> partitions);
 
  private:
-  bool ChoosesSlots(std::string_view topic) const;
-
   const Image& image_;
   GroupId next_;
   SlotLoads loads_;

@@ -7,11 +7,9 @@
 #include <set>
 
 #include "metadata/configs/live_configs.h"
-#include "metadata/controller/batch_limits.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/controller/policy_rules.h"
 #include "metadata/controller/refuse.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/losses.h"
 #include "metadata/store/codec.h"
 
@@ -103,7 +101,6 @@ class Mover {
                                 LostText()));
     } else {
       if (auto wrong = CheckTarget(view_.image, partition.members, *request.replicas)) return wrong;
-      if (auto small = CheckBatchBytes(view_, topic->configs, {*request.replicas})) return small;
       if (!factor_may_change_ && request.replicas->size() != target.size()) {
         return Refuse(RefusalCode::kInvalidReplicationFactor,
                       fmt::format("The replication factor would change from {} to {}.",
@@ -124,12 +121,11 @@ class Mover {
                               const std::vector<BrokerId>& target, Records& records) {
     const GroupMembers& members = partition.members;
     MembershipWished wish = MoveTo(view_.image, partition, target);
-    const bool pins = view_.image.format_version >= kVersionOfBalance;
-    if (pins) wish.reason = MoveReason::kOperator;
+    wish.reason = MoveReason::kOperator;
     // Asked for again: what is under way goes on. A move of the balancer becomes the operator's.
     const bool same = !IsBalancerMove(members) &&
                       wish.voters == (members.wish ? members.wish->voters : members.voters);
-    if (same && (!pins || partition.pinned)) return std::nullopt;
+    if (same && partition.pinned) return std::nullopt;
     Record record = std::move(wish);
     if (same) record = PinSet{.topic = topic.id, .partition = partition.number, .pinned = true};
     bytes_ += EncodeRecords({record}).size();
@@ -154,13 +150,8 @@ class Mover {
 MovePlan MovePartitions(const ControllerView& view, std::span<const MoveRequest> requests,
                         bool factor_may_change) {
   MovePlan plan;
-  const Status known = NeedsFormatVersion(view.image, kVersionOfMoves);
   Mover mover(view, factor_may_change);
-  for (const auto& request : requests) {
-    plan.refusals.push_back(
-        known ? mover.Plan(request, plan.records)
-              : std::optional(Refuse(RefusalCode::kUnsupportedVersion, known.error().text)));
-  }
+  for (const auto& request : requests) plan.refusals.push_back(mover.Plan(request, plan.records));
   return plan;
 }
 

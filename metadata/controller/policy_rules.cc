@@ -5,7 +5,6 @@
 
 #include "metadata/configs/topic_configs.h"
 #include "metadata/controller/refuse.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/rights.h"
 
 namespace kronika::metadata {
@@ -38,8 +37,6 @@ std::optional<Refusal> CheckPolicyConfig(const ControllerView& view, const Confi
   const auto refuse = [&](std::string_view why) {
     return Refuse(RefusalCode::kInvalidConfig, fmt::format("{}: {}", change.name, why));
   };
-  if (const Status known = NeedsFormatVersion(view.image, kVersionOfGuardRails); !known)
-    return refuse(known.error().text);
   if (!change.subject.empty()) return refuse("a policy is set for all brokers, not for one");
   if (const Status valid = CheckTopicPolicy(change.name, *change.value); !valid)
     return refuse(valid.error().text);

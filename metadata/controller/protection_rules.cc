@@ -9,7 +9,6 @@
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/protection.h"
 #include "metadata/controller/refuse.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/rights.h"
 
 namespace kronika::metadata {
@@ -104,10 +103,6 @@ std::optional<Refusal> ApplyProtection(const ControllerView& view, const Topic* 
                                        Topic& after) {
   const bool was_protected = before != nullptr && IsProtected(*before);
   if (!was_protected && after.Config(kProtectedConfig) == nullptr) return std::nullopt;
-  if (const Status known = NeedsFormatVersion(view.image, kVersionOfGuardRails); !known) {
-    return Refuse(RefusalCode::kInvalidConfig,
-                  fmt::format("{}: {}", kProtectedConfig, known.error().text));
-  }
   const ConfigMap defaults = TopicDefaultsInForce(view.image, kNoBroker, view.topic_defaults);
   if (IsProtected(after)) {
     if (auto unclear = CheckSameCleanupPolicy(view.image, defaults, after)) return unclear;

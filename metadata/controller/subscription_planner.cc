@@ -9,7 +9,6 @@
 #include "base/text/utf8.h"
 #include "metadata/configs/telemetry_subscription.h"
 #include "metadata/controller/refuse.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/rights.h"
 
 namespace kronika::metadata {
@@ -48,8 +47,6 @@ std::optional<Refusal> ApplySubscriptionChange(const ConfigChange& change, Confi
 }  // namespace
 
 std::optional<Refusal> SubscriptionPlanner::CheckSubject(const std::string& name) {
-  if (const Status known = NeedsFormatVersion(view_.image, kVersionOfTelemetry); !known)
-    return Refuse(RefusalCode::kUnsupportedVersion, known.error().text);
   if (!IsAllowed(view_.image, view_.caller, Operation::kAlterConfigs, kClusterResource))
     return Denial(RefusalCode::kClusterDenied);
   if (++planned_ > kSubscriptionsMax)

@@ -8,7 +8,6 @@
 
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/refuse.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/rights.h"
 
 namespace kronika::metadata {
@@ -36,13 +35,10 @@ bool SetsItself(const Topic& topic, std::string_view name) {
 
 // Its topics may have records there, whatever the node files say now.
 bool HasEverHadBucket(const ControllerView& view) {
-  return view.image.format_version >= kVersionOfTiering &&
-         (view.names_bucket || !view.image.ownership.marks.empty());
+  return view.names_bucket || !view.image.ownership.marks.empty();
 }
 
 std::optional<Refusal> CheckHasBucket(const ControllerView& view) {
-  if (const Status known = NeedsFormatVersion(view.image, kVersionOfTiering); !known)
-    return RefuseTiering("Tiered storage: " + known.error().text);
   if (view.names_bucket) return std::nullopt;
   return RefuseTiering(
       "remote.storage.enable needs a bucket: set storage_url in every broker's node configuration "

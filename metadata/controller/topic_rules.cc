@@ -112,16 +112,11 @@ std::string WhyNoTopicConfig(const std::string& name) {
   return CheckConfigs(known, {{name, ""}}).error().text;
 }
 
-std::optional<Refusal> CheckShareConfigsOfTopic(const Image& image,
-                                                std::span<const ConfigValue> configs) {
+std::optional<Refusal> CheckShareConfigsOfTopic(std::span<const ConfigValue> configs) {
   const auto own = [configs](std::string_view name) -> std::string_view {
     const auto found = std::ranges::find(configs, name, &ConfigValue::name);
     return found == configs.end() ? std::string_view() : found->value;
   };
-  if (own(kDeliveryHeadersConfig).empty() && own(kTakesDeadLettersConfig).empty())
-    return std::nullopt;
-  if (const Status known = NeedsFormatVersion(image, kVersionOfShareGroups); !known)
-    return Refuse(RefusalCode::kInvalidConfig, known.error().text);
   for (const std::string_view name : {kDeliveryHeadersConfig, kTakesDeadLettersConfig}) {
     if (own(name) != "true" || !own("cleanup.policy").contains("compact")) continue;
     return Refuse(RefusalCode::kInvalidConfig,
@@ -133,22 +128,13 @@ std::optional<Refusal> CheckShareConfigsOfTopic(const Image& image,
 }
 
 std::optional<Refusal> CheckVersionOfConfig(const Image& image, std::string_view name) {
-  std::uint32_t needed = 0;
-  if (name == kCordonConfig || name == kRepairThrottledConfig) needed = kVersionOfCordons;
-  if (name == kDirMoveRate) needed = kVersionOfDataDirs;
-  if (name == "max.decompressed.message.bytes") needed = kVersionOfRecordLimits;
-  const Status known = NeedsFormatVersion(image, needed);
+  if (name != "max.decompressed.message.bytes") return std::nullopt;
+  const Status known = NeedsFormatVersion(image, kVersionOfRecordLimits);
   if (known) return std::nullopt;
   return Refuse(RefusalCode::kInvalidConfig, fmt::format("{}: {}", name, known.error().text));
 }
 
-std::optional<Refusal> CheckSchemaConfigs(const Image& image, const Topic& topic,
-                                          std::size_t partitions) {
-  for (const auto& [name, value] : topic.configs) {
-    if (name != kSchemaRegistryConfig && FindConfig(ValidationConfigs(), name) == nullptr) continue;
-    if (const Status known = NeedsFormatVersion(image, kVersionOfSchemas); !known)
-      return Refuse(RefusalCode::kInvalidConfig, fmt::format("{}: {}", name, known.error().text));
-  }
+std::optional<Refusal> CheckSchemaConfigs(const Topic& topic, std::size_t partitions) {
   if ((topic.internal() || topic.name == kSchemasTopic) && ResolveValidation(topic)) {
     return Refuse(
         RefusalCode::kInvalidConfig,

@@ -38,15 +38,12 @@ std::string WhyNoTopicConfig(const std::string& name);
 // Whether the metadata version has a topic or broker config that needs no other check.
 std::optional<Refusal> CheckVersionOfConfig(const Image& image, std::string_view name);
 
-// Of all configs that a topic is to have: whether the cluster and the topic can have those that
-// share groups mind.
-std::optional<Refusal> CheckShareConfigsOfTopic(const Image& image,
-                                                std::span<const ConfigValue> configs);
+// Whether the share groups' configs fit the others. `configs` are all that a topic is to have.
+std::optional<Refusal> CheckShareConfigsOfTopic(std::span<const ConfigValue> configs);
 
 // Whether a topic may have the schema registry's mark and the validation configs (safety rule R7).
 // `topic` has the name and all configs that it is to have.
-std::optional<Refusal> CheckSchemaConfigs(const Image& image, const Topic& topic,
-                                          std::size_t partitions);
+std::optional<Refusal> CheckSchemaConfigs(const Topic& topic, std::size_t partitions);
 // For the marked topic. `change` continues "it cannot ...".
 Refusal RefuseChangeOfSchemasTopic(std::string_view change);
 

@@ -5,7 +5,6 @@
 #include <tuple>
 
 #include "metadata/controller/placement.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/losses.h"
 #include "raft/core/membership.h"
 
@@ -17,10 +16,7 @@ using Replicas = std::vector<raft::ReplicaId>;
 class Electorate {
  public:
   explicit Electorate(const ControllerView& view)
-      : view_(view),
-        image_(view.image),
-        members_(view.image.metadata_group),
-        chooses_(view.image.format_version >= kVersionOfGrowth) {}
+      : view_(view), image_(view.image), members_(view.image.metadata_group) {}
 
   std::optional<MembershipWished> Next() {
     if (members_.wish && !Hopeless(*members_.wish)) return std::nullopt;
@@ -65,23 +61,19 @@ class Electorate {
   // Whether a learner there may become a voter.
   bool Electable(const Broker& broker) const {
     if (!broker.registered || !members_.ReplicaOf(broker.id).valid()) return false;
-    if (!chooses_)
-      return std::ranges::find(members_.founding, broker.id, &raft::ReplicaId::broker) !=
-             members_.founding.end();
     const bool live = std::ranges::contains(view_.live, broker.id);
     return live && (broker.state == BrokerState::kServing || broker.state == BrokerState::kDrained);
   }
 
-  // It names a replica that is lost, or waits for a new voter that does not come. In version 1 a
-  // wish that is given up would take replicas with it that the group may have made voters.
+  // It names a replica that is lost, or waits for a new voter that does not come.
   bool Hopeless(const MembershipWish& wish) const {
     const auto lost = [this](raft::ReplicaId replica) { return Lost(replica); };
     if (std::ranges::any_of(wish.voters, lost) || std::ranges::any_of(wish.learners, lost))
       return true;
-    return chooses_ && std::ranges::any_of(wish.voters, [this](raft::ReplicaId voter) {
-             return !std::ranges::contains(members_.voters, voter) &&
-                    !Electable(*image_.FindBroker(voter.broker));
-           });
+    return std::ranges::any_of(wish.voters, [this](raft::ReplicaId voter) {
+      return !std::ranges::contains(members_.voters, voter) &&
+             !Electable(*image_.FindBroker(voter.broker));
+    });
   }
 
   void Sort() {
@@ -101,7 +93,6 @@ class Electorate {
 
   std::size_t Seats() const {
     const std::size_t all = staying_.size() + learners_.size() + leaving_.size() + absent_.size();
-    if (!chooses_) return all;
     const std::size_t most = std::min(all, kMetadataVotersMax);
     return std::max(staying_.size(), most - (most > 0 && most % 2 == 0 ? 1 : 0));
   }
@@ -135,7 +126,7 @@ class Electorate {
     const auto live = std::ranges::count_if(voters, [this](raft::ReplicaId voter) {
       return std::ranges::contains(view_.live, voter.broker);
     });
-    return !chooses_ || static_cast<std::size_t>(live) > voters.size() / 2;
+    return static_cast<std::size_t>(live) > voters.size() / 2;
   }
 
   bool IsThere(const MembershipWished& next) const {
@@ -147,7 +138,6 @@ class Electorate {
   const ControllerView& view_;
   const Image& image_;
   const GroupMembers& members_;
-  const bool chooses_;
   std::vector<BrokerId> staying_;   // have a vote that is good
   std::vector<BrokerId> learners_;  // may get one
   std::vector<BrokerId> drained_;   // may get one that makes the number odd

@@ -6,7 +6,7 @@
 //   ──leaves, and no partition is on it──▶ no member any more
 //
 // Pure; any thread. To be asked after each image and now and then, as brokers come and go in
-// between. Source: safety rules A4 and A13. From metadata version 2 on:
+// between. Source: safety rules A4 and A13.
 // 1. An odd number votes where that can be had, kMetadataVotersMax at most. A broker loses its
 //    vote only when it leaves, loses its disk or is replaced by the balancer, so a number that is
 //    even for want of brokers stays even.
@@ -17,7 +17,6 @@
 //    partition has moved away, as three voters are better than two; the last voter always keeps
 //    its vote.
 // 4. A broker that is no member any more does not come back: its replica ends with its membership.
-// Before it: the founders vote, and again once a replacement has registered.
 #pragma once
 
 #include <optional>

@@ -12,7 +12,6 @@
 
 #include "base/text/utf8.h"
 #include "broker/kafka/api/group_answer.h"
-#include "broker/kafka/api/mirrored_request.h"
 #include "broker/kafka/api/offsets_to_commit.h"
 #include "broker/kafka/api/serve.h"
 
@@ -32,8 +31,8 @@ void Answer(const Services& services, const RequestContext& context,
     return reply(MakeErrorResponse(*request, KafkaError::kInvalidGroupId));
   CommitCall call{.from = ToMember(*request, request->generation_id_or_member_epoch)};
   if (request->mirrored) {
-    const KafkaError error = CheckMirroredRequest(services, *context.caller);
-    if (error != KafkaError::kNone) return reply(MakeErrorResponse(*request, error));
+    if (*context.caller != metadata::TheCluster())
+      return reply(MakeErrorResponse(*request, KafkaError::kClusterAuthorizationFailed));
     call.mirrored = true;
   }
   if (request->retention_time_ms != kRetentionOfTheBroker)

@@ -71,9 +71,6 @@ FoundCoordinator FindFor(const Services& services, const RequestContext& context
   }
   if (type != kTransaction)
     return Failed(KafkaError::kInvalidRequest, "unknown coordinator key type");
-  if (const auto missing = MissingFeature(services, Feature::kTransactions))
-    return Failed(ErrorOfFindCoordinator(*missing, context.connection->software_name),
-                  missing->text);
   return FindOne(services, context, kTransactionTopic, key);
 }
 

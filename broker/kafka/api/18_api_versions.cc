@@ -13,8 +13,8 @@
 
 #include <algorithm>
 
+#include "broker/kafka/api/features.h"
 #include "broker/kafka/api/serve.h"
-#include "metadata/image/format_version.h"
 #include "proto/kafka/features.h"
 
 namespace kronika::broker {
@@ -62,30 +62,16 @@ void AddRow(ApiVersionsResponse& response, const kafka::ApiInfo& api) {
   row.max_version = versions.last;
 }
 
-// librdkafka chooses a group's protocol by its config alone, and waits for ever without a word if
-// the heartbeat's key is missing. So it is shown the key, and ends at the answer (decision 0029).
-bool IsShownToBeRefused(kafka::ApiKey api, std::string_view software) {
-  return (api == kafka::ApiKey::kConsumerGroupHeartbeat ||
-          api == kafka::ApiKey::kShareGroupHeartbeat) &&
-         IsLibrdkafka(software);
-}
-
 // Clients use telemetry as soon as they see its keys, so those wait for a subscription.
 bool IsOffered(const metadata::Image& image, kafka::ApiKey api) {
   using enum kafka::ApiKey;
-  if (api == kGetTelemetrySubscriptions || api == kPushTelemetry)
-    return !image.telemetry_subscriptions.empty();
-  if (api >= kCreateDelegationToken && api <= kDescribeDelegationToken)
-    return image.format_version >= metadata::kVersionOfDelegationTokens;
-  const auto feature = FeatureOf(api);
-  return !feature || HasFeature(image, *feature);
+  return (api != kGetTelemetrySubscriptions && api != kPushTelemetry) ||
+         !image.telemetry_subscriptions.empty();
 }
 
-void AddApis(const metadata::Image& image, std::string_view software,
-             ApiVersionsResponse& response) {
+void AddApis(const metadata::Image& image, ApiVersionsResponse& response) {
   for (const auto& api : kafka::ApiTable()) {
-    const bool is_served = api.advertise && IsOffered(image, api.key);
-    if (is_served || IsShownToBeRefused(api.key, software)) AddRow(response, api);
+    if (api.advertise && IsOffered(image, api.key)) AddRow(response, api);
   }
 }
 
@@ -98,7 +84,7 @@ void AddSupportedFeatures(std::int16_t version, ApiVersionsResponse& response) {
   };
   add(kafka::kMetadataVersionFeature, {1, metadata::kFormatVersion});
   if (version < kLevelZeroFirstVersion) return;
-  for (const FeatureLevel& feature : FeatureLevels()) add(feature.name, {0, feature.level});
+  for (const FeatureLevel& feature : kFeatureLevels) add(feature.name, {0, feature.level});
 }
 
 // A cluster that was not founded yet runs none. Clients believe the broker with the highest epoch.
@@ -112,9 +98,7 @@ void AddFinalizedFeatures(const metadata::Image& image, ApiVersionsResponse& res
     runs.max_version_level = level;
   };
   add(kafka::kMetadataVersionFeature, static_cast<std::int16_t>(image.format_version));
-  for (const FeatureLevel& feature : FeatureLevels()) {
-    if (image.format_version >= feature.metadata_version) add(feature.name, feature.level);
-  }
+  for (const FeatureLevel& feature : kFeatureLevels) add(feature.name, feature.level);
 }
 
 void Answer(const Services& services, const RequestContext& context,
@@ -123,7 +107,7 @@ void Answer(const Services& services, const RequestContext& context,
   response.error_code = Check(services, *request, context.version);
   if (response.error_code == KafkaError::kNone) {
     const auto image = services.metadata->Image();
-    AddApis(*image, request->client_software_name, response);
+    AddApis(*image, response);
     AddSupportedFeatures(context.version, response);
     AddFinalizedFeatures(*image, response);
     context.connection->software_name = request->client_software_name;

@@ -16,7 +16,6 @@
 #include "metadata/configs/topic_policy.h"
 #include "metadata/controller/hidden_topics.h"
 #include "metadata/controller/topic_rules.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -92,14 +91,6 @@ op::DeleteTopics::Request ReadTopics(const DeleteTopicsRequest& request, std::in
   return out;
 }
 
-// A controller with an earlier program would refuse the call as malformed.
-Status CheckIntent(const metadata::Image& image, metadata::DeleteIntent intent) {
-  if (intent == metadata::DeleteIntent::kRename)
-    return metadata::NeedsFormatVersion(image, metadata::kVersionOfMirrors);
-  if (intent != metadata::DeleteIntent::kUndoAs) return {};
-  return metadata::NeedsFormatVersion(image, metadata::kVersionOfUndeleteAs);
-}
-
 // A hidden topic was charged when it was deleted.
 std::int64_t PartitionsDeletedBy(const metadata::Image& image,
                                  const metadata::DeleteRequest& asked) {
@@ -124,9 +115,6 @@ void Add(DeleteCall& call, const metadata::Image& image, const metadata::DeleteR
   } else if (topic.intent > metadata::DeleteIntent::kRename) {
     out.error_code = KafkaError::kInvalidRequest;
     out.error_message = "this broker does not support the requested deletion mode: upgrade it";
-  } else if (const Status known = CheckIntent(image, topic.intent); !known) {
-    out.error_code = KafkaError::kUnsupportedVersion;
-    out.error_message = known.error().text;
   } else if (!call.quota.Take(PartitionsDeletedBy(image, topic))) {
     out.error_code = KafkaError::kThrottlingQuotaExceeded;
     out.error_message = kMutationQuotaExceeded;
@@ -160,7 +148,6 @@ void Answer(const Services& services, const RequestContext& context,
     call.lists_hidden_of = services.metadata;
     call.response.grace_ms =
         metadata::SettingsInForce(*image, services.broker, services.settings).delete_topic_grace_ms;
-    call.response.keeps_none = image->format_version < metadata::kVersionOfUndelete;
   }
   if (call.topics.empty()) return Finish(std::move(call), {});
   auto forwarded = call.topics;

@@ -10,7 +10,6 @@
 #include "broker/kafka/request/partition_questions.h"
 #include "metadata/configs/live_configs.h"
 #include "metadata/configs/protection.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/mirror_lookup.h"
 
 namespace kronika::broker {
@@ -31,8 +30,7 @@ KafkaError CheckTopic(const Services& services, const metadata::Image& image,
   const bool by_link = metadata::IsMirroring(*topic) && caller == metadata::TheCluster();
   if (!by_link && !metadata::ResolveSettings(*topic, defaults).deletes)
     return KafkaError::kPolicyViolation;
-  const bool known = metadata::NeedsFormatVersion(image, metadata::kVersionOfLogStarts).has_value();
-  return known ? KafkaError::kNone : KafkaError::kUnsupportedVersion;
+  return KafkaError::kNone;
 }
 
 void DeleteBefore(Partition& replica, std::int64_t offset, AppendDone done) {

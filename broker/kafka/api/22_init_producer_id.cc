@@ -10,7 +10,6 @@
 
 #include "base/text/utf8.h"
 #include "broker/coordinator/transaction/transactions.h"
-#include "broker/kafka/api/mirrored_request.h"
 #include "broker/kafka/api/serve.h"
 
 namespace kronika::broker {
@@ -30,7 +29,6 @@ InitProducerIdResponse ToResponse(KafkaError error, ProducerAndEpoch producer = 
 }
 
 KafkaError CheckTransactional(const Services& services, const InitProducerIdRequest& request) {
-  if (const auto missing = MissingFeature(services, Feature::kTransactions)) return missing->error;
   const bool half_named = (request.producer_id == -1) != (request.producer_epoch == -1);
   if (half_named || request.transactional_id->empty() || !IsUtf8(*request.transactional_id))
     return KafkaError::kInvalidRequest;
@@ -41,11 +39,8 @@ KafkaError CheckTransactional(const Services& services, const InitProducerIdRequ
   return KafkaError::kNone;
 }
 
-KafkaError CheckAdoption(const Services& services, const RequestContext& context,
-                         const InitProducerIdRequest& request) {
-  if (const auto error = CheckMirroredRequest(services, *context.caller);
-      error != KafkaError::kNone)
-    return error;
+KafkaError CheckAdoption(const RequestContext& context, const InitProducerIdRequest& request) {
+  if (*context.caller != metadata::TheCluster()) return KafkaError::kClusterAuthorizationFailed;
   const StoredTransaction given{.state = TransactionState{request.mirrored_state}};
   const bool valid = request.transactional_id && request.producer_id >= 0 &&
                      request.producer_epoch >= 0 && given.state >= TransactionState::kEmpty &&
@@ -56,7 +51,7 @@ KafkaError CheckAdoption(const Services& services, const RequestContext& context
 void Answer(const Services& services, const RequestContext& context,
             Allowed<InitProducerIdRequest> request, Reply<InitProducerIdResponse> reply) {
   if (request->mirrored) {
-    const KafkaError error = CheckAdoption(services, context, *request);
+    const KafkaError error = CheckAdoption(context, *request);
     if (error != KafkaError::kNone) return reply(ToResponse(error));
   }
   if (!request->transactional_id) {

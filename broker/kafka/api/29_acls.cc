@@ -11,7 +11,6 @@
 #include "broker/kafka/api/access_changes.h"
 #include "broker/kafka/api/serve.h"
 #include "metadata/controller/access/lockout.h"
-#include "metadata/image/format_version.h"
 #include "proto/kafka/create_acls.h"
 #include "proto/kafka/delete_acls.h"
 #include "proto/kafka/describe_acls.h"
@@ -61,15 +60,8 @@ void TellError(const AccessOutcome& outcome, Out& out) {
   if (outcome.error != KafkaError::kNone) out.error_message = outcome.text;
 }
 
-AccessOutcome CheckVersion(const metadata::Image& image) {
-  const Status known = metadata::NeedsFormatVersion(image, metadata::kVersionOfRights);
-  return known ? AccessOutcome{} : AccessOutcome{KafkaError::kSecurityDisabled, known.error().text};
-}
-
 AccessOutcome CheckAclsEnabled(const metadata::Image& image) {
-  AccessOutcome version = CheckVersion(image);
-  if (version.error != KafkaError::kNone || image.rights != metadata::RightsMode::kOff)
-    return version;
+  if (image.rights != metadata::RightsMode::kOff) return {};
   return {KafkaError::kSecurityDisabled,
           "authorization is off, so ACLs and user groups have no effect. To prepare them, run "
           "`kronika rights report`, which denies nothing; `kronika rights enforce` applies them"};
@@ -127,7 +119,7 @@ AccessOutcome JudgeTrial(const Services& services, const metadata::Caller& calle
   }
   metadata::Records records;
   for (const Acl& acl : added) {
-    if (const auto wrong = metadata::CheckAccessChange(*image, metadata::AclAdded{acl}))
+    if (const auto wrong = metadata::CheckAccessChange(metadata::AclAdded{acl}))
       return {OutcomeOf(wrong).error, wrong->text};
     records.emplace_back(metadata::AclAdded{acl});
   }
@@ -150,7 +142,7 @@ void AnswerDescribe(const Services& services, const RequestContext& context,
   metadata::AclFilter filter = ReadFilter(*request);
   filter.with_memberships = request->with_memberships;
   DescribeAclsResponse response;
-  TellError(CheckVersion(*image), response);
+  response.error_message.reset();
   if (const auto wrong = metadata::CheckAccessChange(filter))
     TellError({KafkaError::kInvalidRequest, wrong->text}, response);
   if (response.error_code == KafkaError::kNone)

@@ -10,7 +10,6 @@
 
 #include "broker/kafka/api/serve.h"
 #include "metadata/controller/moves.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -44,9 +43,7 @@ void Answer(const Services& services, const RequestContext&,
   ListPartitionReassignmentsResponse response;
   response.error_message.reset();
   const auto image = services.metadata->Image();
-  // During an upgrade all brokers give the same answer, also to the earlier release's commands.
-  const bool include_balancer =
-      request->include_balancer || image->format_version < metadata::kVersionOfCordons;
+  const bool include_balancer = request->include_balancer;
   if (!request->topics) {
     image->topics.ForEach([&](const Uuid&, const metadata::TopicPtr& topic) {
       if (topic->hidden) return;

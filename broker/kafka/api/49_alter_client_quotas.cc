@@ -12,7 +12,6 @@
 
 #include "broker/kafka/api/serve.h"
 #include "metadata/controller/alter_quotas.h"
-#include "metadata/image/format_version.h"
 #include "proto/controller.pb.h"
 
 namespace kronika::broker {
@@ -73,12 +72,11 @@ void Answer(const Services& services, const RequestContext& context,
   for (const auto& entry : request->entries) {
     if (const auto entity = ReadQuotaEntity(entry)) ++mentions[*entity];
   }
-  const Status known = NeedsFormatVersion(*services.metadata->Image(), metadata::kVersionOfQuotas);
   auto response = MakeErrorResponse(*request, KafkaError::kNone);
   wire::AlterQuotas call;
   call.set_validate_only(request->validate_only);
   for (std::size_t i = 0; auto& out : response.entries) {
-    const Status added = known ? AddQuotaChanges(request->entries[i++], mentions, call) : known;
+    const Status added = AddQuotaChanges(request->entries[i++], mentions, call);
     out.error_message.reset();
     if (added) continue;
     out.error_code = FromError(added.error());

@@ -8,7 +8,6 @@
 
 #include "broker/kafka/api/access_changes.h"
 #include "broker/kafka/api/serve.h"
-#include "metadata/image/format_version.h"
 #include "proto/kafka/alter_user_scram_credentials.h"
 #include "proto/kafka/describe_user_scram_credentials.h"
 
@@ -103,9 +102,7 @@ metadata::VerifierSet ReadUpsertion(const AlterRequest::Upsertion& in) {
 }
 
 // What holds for every user of the request.
-AccessOutcome CheckRequest(const metadata::Image& image, bool encrypted, std::size_t users) {
-  if (const Status known = NeedsFormatVersion(image, metadata::kVersionOfRights); !known)
-    return {KafkaError::kUnsupportedVersion, known.error().text};
+AccessOutcome CheckRequest(bool encrypted, std::size_t users) {
   if (!encrypted) {
     return {KafkaError::kUnacceptableCredential,
             "user credentials can be changed only over TLS: connect to an SSL or SASL_SSL "
@@ -123,8 +120,7 @@ void AnswerAlter(const Services& services, const RequestContext& context,
   for (const auto& deletion : request->deletions) ++mentions[deletion.name];
   for (const auto& upsertion : request->upsertions) ++mentions[upsertion.name];
   AlterResponse response;
-  const AccessOutcome whole =
-      CheckRequest(*services.metadata->Image(), context.encrypted, mentions.size());
+  const AccessOutcome whole = CheckRequest(context.encrypted, mentions.size());
   if (whole.error != KafkaError::kNone) {
     for (const auto& mention : mentions) AddResult(response, mention.first, whole);
     return reply(response);

@@ -4,15 +4,15 @@
 //   v1   only asks whether it can be done; the kind of the change
 //   v2   only the error of the whole request; before, each feature repeats it
 //
-// Kafka's features (features.h) are raised by raising the metadata version. Nothing is ever
-// lowered. Source: Kafka protocol guide; KIP-584.
+// Kafka's features (features.h) already have their levels. Nothing is ever lowered.
+// Source: Kafka protocol guide; KIP-584.
 #include "proto/kafka/update_features.h"
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <utility>
 
+#include "broker/kafka/api/features.h"
 #include "broker/kafka/api/serve.h"
 #include "proto/kafka/features.h"
 
@@ -61,12 +61,12 @@ Result<std::int16_t> VersionFor(const metadata::Image& image,
     return refuse("the metadata version and its features cannot be downgraded");
   if (update.feature == kafka::kMetadataVersionFeature) return level;
   std::string names(kafka::kMetadataVersionFeature);
-  for (const FeatureLevel& feature : FeatureLevels()) {
+  for (const FeatureLevel& feature : kFeatureLevels) {
     names += fmt::format(", {}", feature.name);
     if (feature.name != update.feature) continue;
     if (level != feature.level)
       return refuse(fmt::format("{} can only be raised to {}", feature.name, feature.level));
-    return static_cast<std::int16_t>(std::max(image.format_version, feature.metadata_version));
+    return static_cast<std::int16_t>(image.format_version);
   }
   return refuse(
       fmt::format("unknown feature {}; the supported features are {}", update.feature, names));

@@ -16,7 +16,6 @@
 #include "broker/kafka/api/gathered_answer.h"
 #include "broker/kafka/api/serve.h"
 #include "broker/kafka/request/lookup.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -92,9 +91,7 @@ void Answer(const Services& services, const RequestContext&,
   DescribeShareGroupOffsetsResponse response;
   response.groups.resize(request->groups.size());
   const auto gathered = Gather(std::move(reply), std::move(response));
-  const bool with_parts =
-      request->include_lag_parts &&
-      services.metadata->Image()->format_version >= metadata::kVersionOfLagParts;
+  const bool with_parts = request->include_lag_parts;
   gathered->SendAfter(request->groups.size());
   for (std::size_t i = 0; i < request->groups.size(); ++i) {
     const auto& group = request->groups[i];

@@ -37,7 +37,7 @@ inline void AddAccessResults(Result<op::ChangeAccess::Response> results,
   }
 }
 
-// A change that is wrong, or too new for the metadata version, is refused here, and not sent.
+// A change that is wrong is refused here, and not sent.
 inline void ForwardAccessChanges(const Services& services, const metadata::Caller& caller,
                                  std::vector<metadata::AccessChange> changes,
                                  std::move_only_function<void(std::vector<AccessOutcome>)> done) {
@@ -45,9 +45,8 @@ inline void ForwardAccessChanges(const Services& services, const metadata::Calle
       std::chrono::seconds(20);  // the requests have no limit of their own
   std::vector<AccessOutcome> outcomes;
   op::ChangeAccess::Request sound;
-  const metadata::ImagePtr image = services.metadata->Image();
   for (auto& change : changes) {
-    ChangeOutcome checked = OutcomeOf(metadata::CheckAccessChange(*image, change));
+    ChangeOutcome checked = OutcomeOf(metadata::CheckAccessChange(change));
     if (checked.error == KafkaError::kNone) sound.push_back(std::move(change));
     outcomes.push_back({checked.error, std::move(checked.text)});
   }

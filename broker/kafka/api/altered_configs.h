@@ -14,25 +14,18 @@
 #include "broker/kafka/api/logger_config.h"
 #include "broker/kafka/api/serve.h"
 #include "metadata/configs/live_configs.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 
-// A controller with an earlier program would refuse a call about a newer scope as malformed.
-inline Result<metadata::ConfigScope> ScopeOf(const metadata::Image& image,
-                                             std::int8_t resource_type) {
+inline Result<metadata::ConfigScope> ScopeOf(std::int8_t resource_type) {
   if (resource_type == kTopicResource) return metadata::ConfigScope::kTopic;
   if (resource_type == kBrokerResource) return metadata::ConfigScope::kBroker;
-  if (resource_type == kClientMetricsResource) {
-    KRONIKA_TRY(metadata::NeedsFormatVersion(image, metadata::kVersionOfTelemetry));
-    return metadata::ConfigScope::kClientMetrics;
-  }
+  if (resource_type == kClientMetricsResource) return metadata::ConfigScope::kClientMetrics;
   if (resource_type != kGroupResource) {
     return Fail(ErrorCode::kInvalidArgument,
                 "unsupported resource type: only the configs of topics, groups, brokers and client "
                 "metrics can be altered; use IncrementalAlterConfigs for a broker logger");
   }
-  KRONIKA_TRY(metadata::NeedsFormatVersion(image, metadata::kVersionOfGroupConfigs));
   return metadata::ConfigScope::kGroup;
 }
 
@@ -93,7 +86,7 @@ void AnswerAltered(const Services& services, const RequestContext& context, cons
     // As in Kafka, AlterConfigs knows no loggers.
     const bool of_logger = resource.resource_type == kLoggerResource &&
                            Request::kApiKey == kafka::ApiKey::kIncrementalAlterConfigs;
-    const auto scope = ScopeOf(*services.metadata->Image(), resource.resource_type);
+    const auto scope = ScopeOf(resource.resource_type);
     Result<metadata::AlterRequest> change =
         scope || of_logger ? read(resource) : std::unexpected(scope.error());
     if (!change) {

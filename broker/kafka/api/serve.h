@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/result.h"
-#include "broker/kafka/api/features.h"
 #include "broker/kafka/api/handlers.h"
 #include "broker/kafka/quota/mutation_quota.h"
 #include "broker/kafka/rights/gate.h"
@@ -42,18 +41,12 @@ template <class Request>
 using Handle = void (*)(const GivenTo<Request>&, const RequestContext&, Allowed<Request>,
                         Reply<typename Request::Response>);
 
-// Decodes `body`, and gives `handle` what the gate lets through, if the cluster has the feature.
+// Decodes `body`, and gives `handle` what the gate lets through.
 template <class Request>
 Status ServeDecoded(const GivenTo<Request>& services, const RequestContext& context, Slice body,
                     ReplyPath& path, Handle<Request> handle) {
   KRONIKA_ASSIGN(auto request, Request::Decode(std::move(body), context.version));
   Reply<typename Request::Response> reply(std::move(path));
-  if constexpr (constexpr auto feature = FeatureOf(Request::kApiKey); feature.has_value()) {
-    if (const auto missing = MissingFeature(services, *feature)) {
-      reply(MakeErrorResponse(request, missing->error, missing->text));
-      return {};
-    }
-  }
   auto allowed = Gate::Pass(services, context, std::move(request), reply);
   if (allowed) handle(services, context, std::move(*allowed), std::move(reply));
   return {};

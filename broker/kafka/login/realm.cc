@@ -7,7 +7,6 @@
 #include "broker/kafka/login/freshness.h"
 #include "broker/kafka/login/offered_mechanisms.h"
 #include "broker/kafka/login/session_groups.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 
@@ -29,12 +28,8 @@ CallerPtr Realm::CallerOf(std::string principal, const net::Peer& peer,
                           .address = metadata::NormalAddress(peer.host),
                           .super_user = super_user,
                           .delegated = credential.delegation != nullptr};
-  if (credential.token && HasUserGroups()) caller.groups = credential.token->groups;
+  if (credential.token) caller.groups = credential.token->groups;
   return std::make_shared<const metadata::Caller>(std::move(caller));
-}
-
-bool Realm::HasUserGroups() const {
-  return services.metadata->Image()->format_version >= metadata::kVersionOfUserGroups;
 }
 
 DelegationTokenPtr Realm::FindDelegationToken(std::string_view id) const {

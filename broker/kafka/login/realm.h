@@ -60,8 +60,6 @@ struct Realm {
   std::vector<std::string> MechanismsFor(const net::Peer& peer) const;
   CallerPtr CallerOf(std::string principal, const net::Peer& peer,
                      const Credential& credential = {}) const;
-  // Whether the metadata version lets the groups of a token count.
-  bool HasUserGroups() const;
   // Null: there is none with this id, or it has expired.
   DelegationTokenPtr FindDelegationToken(std::string_view id) const;
   // Safety rule C12.

@@ -264,9 +264,6 @@ void SaslSession::Review(bool changed) {
   // A delegation token also ends with time: its expiry may have been moved forward.
   if ((changed || credential_.delegation) && why_revoked_.empty()) {
     why_revoked_ = realm_.WhyRevoked(credential_);
-    if (credential_.token && credential_.token->groups != login_.caller->groups &&
-        realm_.HasUserGroups())
-      why_revoked_ = "the cluster was upgraded, and the token's groups count from the next login";
     revoked_ = Now();
   }
   if (!why_revoked_.empty() && Now() - revoked_ >= kRevokedGrace)

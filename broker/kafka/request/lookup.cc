@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "metadata/controller/moves.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::broker {
 namespace {
@@ -50,8 +49,7 @@ DescribedPartition DescribePartition(const RecordServices& services, const metad
   } else {
     out.leader = led.leader;
   }
-  const bool unlisted = image.format_version >= metadata::kVersionOfCordons &&
-                        metadata::IsBalancerMove(partition.members);
+  const bool unlisted = metadata::IsBalancerMove(partition.members);
   const std::vector<BrokerId> replicas = unlisted ? ReplicasInBalancerMove(partition.members, led)
                                                   : metadata::PlacesOf(partition.members).replicas;
   for (const BrokerId replica : replicas) {

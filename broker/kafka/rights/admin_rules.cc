@@ -112,8 +112,7 @@ void ApplyRule(Check<DeleteTopicsRequest>& check) {
       });
     });
   }
-  // As in Kafka, this comes before the rights, and whether or not a topic exists. The controller
-  // checks its own setting too, but it may run a release that has none.
+  // As in Kafka, this comes before the rights, and whether or not a topic exists.
   const bool names_topics = !request.topic_names.empty() || !request.topics.empty();
   if (names_topics && !check.settings().delete_topics && metadata::Deletes(IntentOf(request)))
     return RefuseDisabledDeletion(check);

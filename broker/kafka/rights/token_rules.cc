@@ -3,7 +3,6 @@
 #include "broker/kafka/rights/token_rules.h"
 
 #include "broker/kafka/rights/needs.h"
-#include "metadata/image/format_version.h"
 #include "proto/kafka/create_delegation_token.h"
 #include "proto/kafka/describe_delegation_token.h"
 
@@ -19,8 +18,6 @@ bool MayUseTokenApis(const metadata::Caller& caller) {
 KafkaError CheckTokenCaller(const Services& services, const metadata::Caller& caller) {
   if (!MayUseTokenApis(caller)) return KafkaError::kDelegationTokenRequestNotAllowed;
   if (services.token_secret.empty()) return KafkaError::kDelegationTokenAuthDisabled;
-  if (services.metadata->Image()->format_version < metadata::kVersionOfDelegationTokens)
-    return KafkaError::kUnsupportedVersion;
   return KafkaError::kNone;
 }
 

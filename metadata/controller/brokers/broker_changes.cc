@@ -93,7 +93,6 @@ Result<Records> RegisterBroker(const Image& image, const BrokerRegistered& regis
   Records records;
   BrokerRegistered record = registration;
   record.lives.clear();  // the log's readers judge by the claim alone
-  if (image.format_version < kVersionOfDataDirs) record.data_dirs.clear();
   const bool same = known && known->registered && known->boot_epoch == registration.boot_epoch &&
                     known->format_nonce == registration.format_nonce &&
                     known->process_nonce == registration.process_nonce &&

@@ -10,7 +10,6 @@
 #include "metadata/controller/group_ids.h"
 #include "metadata/controller/mirrors/mirror_changes.h"
 #include "metadata/controller/refuse.h"
-#include "metadata/image/format_version.h"
 #include "metadata/image/mirror_lookup.h"
 #include "metadata/image/own_topic_ids.h"
 #include "metadata/store/codec.h"
@@ -144,7 +143,6 @@ bool HasUsedTopicId(const Image& image, const Uuid& id) {
 
 Result<FollowPlan> FollowTopics(const ControllerView& view, const Uuid& link,
                                 std::span<const TopicToFollow> topics) {
-  KRONIKA_TRY(NeedsFormatVersion(view.image, kVersionOfMirrors));
   const MirrorLink* known = FindMirrorLink(view.image, link);
   if (!known)
     return Fail(ErrorCode::kNotFound, "there is no mirror link with id " + link.ToString());

@@ -62,7 +62,6 @@ Result<bool> CheckSwitchStep(const Image& image, const SiteSwitchSet& record) {
   const SiteSwitch& wanted = record.state;
   const bool ends = wanted.phase == SwitchPhase::kNone;
   if (image.site_switch == (ends ? SiteSwitch() : wanted)) return false;
-  KRONIKA_TRY(NeedsFormatVersion(image, kVersionOfSiteSwitches));
   if (image.site_switch != record.from)
     return Refused("another command has changed the state of the switch");
   if (!ends && (wanted.target_cluster.empty() || wanted.listeners.empty()))
@@ -138,17 +137,12 @@ class MirrorChangeCheck {
     mirror.period = NextMirrorPeriod(image_, *topic);
     mirror.state = MirrorState::kMirroring;
     mirror.shared_producer_ids_end = INT64_MAX;
-    if (image_.format_version < kVersionOfSiteSwitches) mirror.switched_at_ms = -1;
     return true;
   }
 
   Result<bool> operator()(MirrorEnded& record) const {
     KRONIKA_ASSIGN(const auto* link, Find(record.link));
     record.at_ms = wall_ms_;
-    if (image_.format_version < kVersionOfSiteSwitches) {
-      record.at_ms = -1;
-      record.shared_producer_ids_end = INT64_MAX;
-    }
     if (record.switch_attempt != 0 && record.switch_attempt != link->switch_attempt)
       return Refused("another command has cancelled the switch, or taken it over");
     if (record.topics.empty()) return link->state != LinkState::kEnded;
@@ -167,8 +161,7 @@ class MirrorChangeCheck {
   Result<bool> operator()(MirrorAclSet& record) const {
     KRONIKA_TRY(FindUnended(record.link));
     if (!record.present) return LinkOwns(image_, record.link, record.acl);
-    if (const auto wrong = CheckAccessChange(image_, AclAdded{record.acl}))
-      return Refused(wrong->text);
+    if (const auto wrong = CheckAccessChange(AclAdded{record.acl})) return Refused(wrong->text);
     if (image_.acls.Contains(record.acl)) return false;
     const auto full =
         CheckGroupCount(image_, record.acl.principal, IsMembership(record.acl) ? 1 : 0);
@@ -190,7 +183,6 @@ class MirrorChangeCheck {
   Result<bool> operator()(SiteSwitchSet& record) const { return CheckSwitchStep(image_, record); }
 
   Result<bool> operator()(SwitchAttemptSet& record) const {
-    KRONIKA_TRY(NeedsFormatVersion(image_, kVersionOfSiteSwitches));
     KRONIKA_ASSIGN(const auto* link, Find(record.link));
     if (link->state == LinkState::kEnded)
       return Fail(ErrorCode::kNotFound, fmt::format("mirror link {} has ended", link->name));
@@ -221,7 +213,6 @@ class MirrorChangeCheck {
 // An adoption is a removal and a new copy in one batch, so no broker sees the setting missing.
 // Returns that removal, if `record` asks for an adoption.
 std::optional<Record> RemovalBeforeAdoption(const Image& image, const Record& record) {
-  if (image.format_version < kVersionOfMirrorComparisons) return std::nullopt;
   if (const auto* set = std::get_if<MirrorAclSet>(&record)) {
     if (set->present && image.acls.Contains(set->acl) &&
         !IsOwnedByARunningLink(image, image.mirrored_acls.Find(set->acl)))
@@ -270,7 +261,6 @@ bool IsOwnedByARunningLink(const Image& image, const Uuid* owner) {
 
 Result<Records> ChangeMirrors(const ControllerView& view, Records wanted) {
   constexpr auto kTooLarge = "the request is too large: send fewer changes";
-  KRONIKA_TRY(NeedsFormatVersion(view.image, kVersionOfMirrors));
   if (wanted.size() > kMirrorChangesMax) return Refused(kTooLarge);
   ImagePtr image = WithApplied(view.image, view.image.applied + 1);
   Records out;

@@ -1,8 +1,8 @@
 // The controller's decisions about mirror links and their topics.
 //
-// Pure functions; any thread. A repeated request changes nothing. Errors: kUnsupported below
-// kVersionOfMirrors, kNotFound for an unknown link or topic, kAlreadyExists for a link's name that
-// is taken, and otherwise kInvalidArgument. Source: safety rules M4, M6, M7 and M8.
+// Pure functions; any thread. A repeated request changes nothing. Errors: kNotFound for an unknown
+// link or topic, kAlreadyExists for a link's name that is taken, and otherwise kInvalidArgument.
+// Source: safety rules M4, M6, M7 and M8.
 #pragma once
 
 #include <array>
@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "metadata/controller/controller.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::metadata {
 

@@ -38,19 +38,16 @@ Status CommitInOrder(Session& session, const metadata::Records& records,
 // An ALLOW rule that Kronika would refuse is skipped. Such a DENY rule stops the copy, and so does
 // a membership, since its group may have one.
 Result<client::Acls> KeepValidAcls(Session& session, const client::Acls& listed) {
-  KRONIKA_ASSIGN(const auto image, session.target.Image());
   client::Acls out;
   for (const Acl& acl : listed) {
-    const auto refusal = metadata::CheckAccessChange(*image, metadata::AclAdded{acl});
+    const auto refusal = metadata::CheckAccessChange(metadata::AclAdded{acl});
     if (!refusal) {
       out.insert(acl);
       continue;
     }
-    const std::string text = fmt::format(
-        "rule for {:?} on {:?} is not valid here{}: {}", acl.principal, acl.name,
-        refusal->code == metadata::RefusalCode::kUnsupportedVersion ? ""
-                                                                    : "; correct it at the source",
-        refusal->text);
+    const std::string text =
+        fmt::format("rule for {:?} on {:?} is not valid here; correct it at the source: {}",
+                    acl.principal, acl.name, refusal->text);
     if (acl.permission != Permission::kAllow || IsMembership(acl))
       return Fail(ErrorCode::kInvalidArgument,
                   (IsMembership(acl) ? "a membership " : "a DENY ") + text);

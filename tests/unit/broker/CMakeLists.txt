@@ -20,7 +20,7 @@ kronika_test(unit_broker
   membership/refusal_texts_test.cc coordinator/transaction/transitions_test.cc coordinator/transaction/coordinator_test.cc
   coordinator/transaction/mirror_guards_test.cc)
 kronika_test(unit_broker UNIT unit_broker_api
-  kafka/api/fake_cluster.cc kafka/dispatcher_test.cc kafka/api/api_versions_test.cc kafka/api/features_test.cc kafka/api/metadata_test.cc
+  kafka/api/fake_cluster.cc kafka/dispatcher_test.cc kafka/api/api_versions_test.cc kafka/api/metadata_test.cc
   kafka/api/produce_test.cc kafka/api/fetch_test.cc kafka/api/fetch_session_test.cc kafka/api/list_offsets_test.cc
   kafka/api/topics_test.cc kafka/api/moves_test.cc kafka/api/elections_test.cc kafka/api/coordinator_test.cc kafka/api/groups_test.cc
   kafka/api/commit_epochs_test.cc kafka/api/coordinator_doubt_test.cc kafka/api/describe_test.cc kafka/api/topic_pages_test.cc

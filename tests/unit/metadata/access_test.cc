@@ -76,14 +76,6 @@ class AccessTest : public testing::Test {
   LoginMethods logins_{.passwords = {ScramMechanism::kSha256}, .external = true};
 };
 
-TEST_F(AccessTest, NothingOfItIsDecidedBeforeVersion3) {
-  world_ = World::Registered(1, 2);
-  const auto refused = ChangeAccess(world_.View(), std::vector<AccessChange>{User("alice")});
-  ASSERT_FALSE(refused);
-  EXPECT_TRUE(refused.error().text.contains("`kronika cluster upgrade`"));
-  EXPECT_EQ(SetMode("report"), kUnsupportedVersion);
-}
-
 TEST_F(AccessTest, AclsThatCouldMatchNobodyAreRefused) {
   for (const Acl& acl :
        {Acl{.name = "", .principal = "User:a"}, Acl{.name = "\xff", .principal = "User:a"},
@@ -163,19 +155,14 @@ TEST_F(AccessTest, TheRightToChangeConfigsDoesNotSwitchRightsOff) {
   EXPECT_EQ(world_.image->rights, RightsMode::kEnforce);
 }
 
-TEST_F(AccessTest, RangesGroupsAndTheirSwitchesWaitForVersion17) {
+TEST_F(AccessTest, AClusterThatWasRaisedTo17HasNoLockoutProtection) {
   world_ = World::Registered(1, 16);
-  const AclAdded range{{.name = "t", .principal = "User:a", .host = "10.0.0.0/8"}};
-  EXPECT_EQ(Change(range), kUnsupportedVersion);
-  EXPECT_EQ(Change(AclAdded{Membership("ops", "User:a")}), kUnsupportedVersion);
-  EXPECT_EQ(SetSwitch(kKeepSessionsConfig, "true"), kInvalidConfig);
   ControllerView view = world_.View();
   view.known_versions = {{{1}, 17}};
   world_.Must(RaiseFormatVersion(view, 17).value());
-  EXPECT_FALSE(Change(range));
   EXPECT_FALSE(Alter({.scope = ConfigScope::kBroker, .replaces_all = true}));
   EnforceWithAlice();
-  EXPECT_FALSE(Change(AclFilter{})) << "an upgraded cluster has no lockout protection";
+  EXPECT_FALSE(Change(AclFilter{}));
 }
 
 TEST_F(AccessTest, AUserHasALimitedNumberOfGroups) {

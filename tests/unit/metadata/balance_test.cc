@@ -334,12 +334,6 @@ TEST_F(BalanceTest, ACordonEndsTheBalancersMovesToThatBroker) {
   EXPECT_EQ(VotersOn(4), 0);
 }
 
-TEST_F(BalanceTest, CordonsAndExemptionsWaitForTheirMetadataVersion) {
-  image = BalanceWorld(3, kVersionOfCordons - 1).image;
-  EXPECT_FALSE(Configure("1", kCordonConfig, "*"));
-  EXPECT_FALSE(Configure("", kRepairThrottledConfig, "false"));
-}
-
 TEST_F(BalanceTest, EveningOutGivesWayToAnOperatorAndResumesAnHourLater) {
   MoveByHand(BrokersOf(First().members.voters));
   Must(Schedule().Next(View()));
@@ -432,8 +426,7 @@ TEST(BalanceOfAGrownCluster, OnlyTopicsWithTheDefaultGetMoreReplicas) {
       out.push_back(each.partition->members.voters.size());
     return out;
   };
-  EXPECT_FALSE(SetBalanceMode(*world.image, "full"));
-  world.Must({FormatVersionSet{kVersionOfBalance}});
+  world.Must({FormatVersionSet{kFormatVersion}});
   world.Join(2);
   EXPECT_EQ(PlanBalance(world.Facts()).ready, 0u) << "an upgraded cluster begins with off";
   world.Must(*SetBalanceMode(*world.image, "full"));

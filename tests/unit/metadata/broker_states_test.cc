@@ -76,13 +76,6 @@ TEST_F(BrokerStatesTest, WhoIsGoneStaysGone) {
     ExpectRefusal(4, change, "was decommissioned: switch it off. Its id is not used again");
 }
 
-TEST_F(BrokerStatesTest, AClusterOfVersion1HasNoStates) {
-  const World old = World::Registered(4, 1);
-  const auto refused = ChangeBrokerState(old.View(), {2}, StateChange::kDrain);
-  ASSERT_FALSE(refused);
-  EXPECT_NE(refused.error().text.find("kronika cluster upgrade"), std::string::npos);
-}
-
 TEST_F(BrokerStatesTest, ReplicasThatWouldHaveNoPlaceAreNamed) {
   world_.Create({.name = "wide", .partitions = 12, .replication_factor = 4});
   world_.Create({.name = "fits", .partitions = 3, .replication_factor = 3});

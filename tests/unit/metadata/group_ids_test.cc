@@ -103,10 +103,7 @@ TEST(GroupIds, NoneIsSkippedWithoutAGain) {
   }
 }
 
-TEST(GroupIds, NoneIsSkippedForOlderVersionsAndInternalTopics) {
-  World old = World::Registered(4, kVersionOfShards - 1);
-  old.Create({.name = "t", .partitions = 32});
-  EXPECT_FALSE(HasSkippedGroupIds(old));
+TEST(GroupIds, NoneIsSkippedForInternalTopics) {
   World world = World::Registered(4);
   world.Create({.name = "__consumer_offsets", .partitions = 32});
   EXPECT_FALSE(HasSkippedGroupIds(world));

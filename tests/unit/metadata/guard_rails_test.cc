@@ -6,7 +6,6 @@
 #include "metadata/configs/topic_policy.h"
 #include "metadata/controller/alter_configs.h"
 #include "metadata/controller/moves.h"
-#include "metadata/image/format_version.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata::guard_rails_test {
@@ -174,13 +173,6 @@ TEST_F(GuardRails, ProtectionBeginsWhenARestoreEnds) {
   EXPECT_FALSE(IsProtected(Current()));
   EXPECT_EQ(Set({{"kronika.restore", std::nullopt}, {"retention.ms", "5"}}), kAccepted);
   EXPECT_EQ(Delete(DeleteIntent::kDelete), kViolation);
-}
-
-TEST_F(GuardRails, BothWaitForTheMetadataVersion) {
-  world_ = World::Registered(3, kVersionOfGuardRails - 1);
-  EXPECT_EQ(Create({.name = "t", .configs = {{"kronika.protected", "false"}}}), kInvalid);
-  EXPECT_EQ(SetPolicy("partitions 1"), kInvalid);
-  EXPECT_TRUE(text_.contains("upgrade")) << text_;
 }
 
 TEST_F(GuardRails, AMalformedPolicyIsRefused) {

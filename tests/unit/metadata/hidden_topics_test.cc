@@ -220,28 +220,13 @@ class HiddenTopicsOfVersion5 : public HiddenTopicsTest {
   HiddenTopicsOfVersion5() : HiddenTopicsTest(5) {}
 };
 
-TEST_F(HiddenTopicsOfVersion5, ItComesBackOnlyAsItWas) {
-  const TopicPtr before = image().FindTopic(id_);
+TEST_F(HiddenTopicsOfVersion5, ReplayVoidsANewNameAndANamesake) {
   Ask(kDelete);
-  EXPECT_EQ(UndoAs("c"), RefusalCode::kUnsupportedVersion);
   EXPECT_FALSE(world_.Apply({TopicUndeleted{.topic = id_, .name = "c"}}));
-  EXPECT_FALSE(Ask(kUndo));
-  EXPECT_EQ(*image().FindTopic("a.b"), *before);
-}
-
-TEST_F(HiddenTopicsOfVersion5, ANewTopicOfItsNameEndsItAndBeginsAboveItsEpochs) {
-  Ask(kDelete);
   EXPECT_FALSE(world_.Apply({TopicCreated{
       .name = "a.b",
       .topic = TestUuid(9),
       .partitions = {{.group = image().next_group, .replicas = {{{1}, kPlacedHere}}}}}}));
-  EXPECT_TRUE(world_.Create({.name = "a.b", .id = TestUuid(9), .partitions = 0}).refusal);
-  EXPECT_TRUE(image().FindStoredTopic(id_)) << "a refused topic takes no name";
-  EXPECT_FALSE(world_.Create({.name = "a.b", .id = TestUuid(9)}).refusal);
-  EXPECT_FALSE(image().FindStoredTopic(id_));
-  EXPECT_EQ(image().FindTopic("a.b")->partitions[0]->epoch_floor, Term{7 + kEpochFloorMargin});
-  EXPECT_EQ(Ask(kUndo), RefusalCode::kUnknownTopicId);
-  EXPECT_EQ(Ask(View(), {.name = "a.b", .intent = kUndo}), RefusalCode::kUnknownTopic);
 }
 
 TEST_F(HiddenTopicsTest, ItDoesNotComeBackBesideANameThatCollides) {
@@ -325,8 +310,6 @@ class HiddenTopicsBeforeVersion5 : public HiddenTopicsTest {
 
 TEST_F(HiddenTopicsBeforeVersion5, NothingIsHidden) {
   EXPECT_FALSE(world_.Apply({TopicHidden{.topic = id_}}));
-  EXPECT_FALSE(Ask(kDelete));
-  EXPECT_TRUE(image().topics.empty());
 }
 
 }  // namespace

@@ -86,9 +86,8 @@ class MirrorChanges : public testing::Test {
   std::map<std::string, std::string> stored_;
 };
 
-TEST_F(MirrorChanges, NothingIsWrittenOrAppliedBelowTheirVersion) {
+TEST_F(MirrorChanges, NothingIsAppliedBelowTheirVersion) {
   world_ = World::Registered(1, kVersionOfMirrors - 1);
-  EXPECT_EQ(ChangeMirrors(world_.View(), {NewLink(1)}).error().code, ErrorCode::kUnsupported);
   EXPECT_FALSE(world_.Apply({NewLink(1)}));
   world_.Must({TopicDeleted{.topic = world_.Create({.name = "t"}).id}});
   EXPECT_TRUE(image().spent_topic_ids.empty());
@@ -289,15 +288,6 @@ TEST_F(MirrorChanges, TheControllerDatesAnEndUnlessARecoveryMayHaveLostAnEarlier
   EXPECT_EQ(end(TestUuid('c'), kFailedOver), -1);
 }
 
-TEST_F(MirrorChanges, AnEndStoresNothingThatEarlierReleasesLack) {
-  world_ = World::Registered(3, kVersionOfMirrorComparisons - 1);
-  world_.Must({NewLink(1)});
-  world_.Must(FollowTopics(world_.View(), kLink, std::vector{AtSource("a")})->records);
-  world_.Must(ChangeMirrors(world_.View(), {MirrorEnded{kLink, kPromoted, {kA}}}).value());
-  EXPECT_TRUE(FindMirrorLink(image(), kLink)->ended_floors.empty());
-  EXPECT_EQ(MirrorOf(kA).switched_at_ms, -1);
-}
-
 TEST_F(MirrorChanges, APromotionFailsHiddenTopicsOver) {
   Commit({TopicHidden{.topic = kA}});
   ASSERT_EQ(Change({MirrorEnded{kLink, kPromoted}}), 1);
@@ -365,13 +355,6 @@ TEST_F(MirrorChanges, ALinkAdoptsWhatNoRunningLinkOwns) {
   EXPECT_EQ(adopt(kOtherLink), 0);
   Commit({MirrorEnded{kLink}});
   EXPECT_EQ(adopt(kOtherLink), 4);
-}
-
-TEST_F(MirrorChanges, NothingIsAdoptedBelowItsVersion) {
-  world_ = World::Registered(1, kVersionOfMirrorComparisons - 1);
-  const Acl acl{.name = "a", .principal = "User:u"};
-  world_.Must({NewLink(1), AclAdded{acl}});
-  EXPECT_TRUE(ChangeMirrors(world_.View(), {MirrorAclSet{kLink, acl}}).value().empty());
 }
 
 TEST_F(MirrorChanges, AnEndedNameIsFollowedAgainOnlyForAnotherTopic) {
@@ -450,8 +433,6 @@ TEST_F(MirrorChanges, ASwitchTakesOnlyItsOwnNextStep) {
   EXPECT_TRUE(image().site_switch.closes_listeners());
   EXPECT_EQ(Change({MirrorEnded{kLink}}), 1);
   EXPECT_EQ(image().site_switch, SiteSwitch());
-  world_ = World::Registered(1, kVersionOfSiteSwitches - 1);
-  EXPECT_EQ(enter(kDraining), -1);
 }
 
 }  // namespace

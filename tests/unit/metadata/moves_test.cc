@@ -151,11 +151,7 @@ class MovesOfVersion1Test : public MovesTest {
 };
 
 // An image that version 1 also makes has no place for what a superseded wish placed.
-TEST_F(MovesOfVersion1Test, PartitionsDoNotMove) {
-  const auto refusal = Move(Brokers{{1}, {2}, {4}});
-  ASSERT_TRUE(refusal);
-  EXPECT_EQ(refusal->code, RefusalCode::kUnsupportedVersion);
-  EXPECT_NE(refusal->text.find("kronika cluster upgrade"), std::string::npos);
+TEST_F(MovesOfVersion1Test, ReplayKeepsNoSupersededWish) {
   for (std::int32_t other : {4, 5}) {
     world_.Must(
         {MembershipWished{.group = {1}, .voters = {{{other}, kPlacedHere}}, .learners = {}}});

@@ -6,7 +6,6 @@
 #include "metadata/configs/topic_configs.h"
 #include "metadata/configs/validation_settings.h"
 #include "metadata/controller/alter_configs.h"
-#include "metadata/image/format_version.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {
@@ -110,16 +109,6 @@ TEST_F(SchemasTopic, R3TheLineageChangesWheneverRecordsMayBeLost) {
     EXPECT_TRUE(MayHaveLostSchemas(recovered, topic, lineage));
     EXPECT_TRUE(MayHaveLostSchemas(image, failed_over, lineage));
   }
-}
-
-TEST_F(SchemasTopic, R8TheConfigsWaitForTheMetadataVersion) {
-  world_ = World::Registered(3, kVersionOfSchemas - 1);
-  EXPECT_TRUE(world_.Create(Marked()).refusal.value().text.contains("kronika cluster upgrade"));
-  world_.Create({.name = "t", .partitions = 1});
-  EXPECT_TRUE(Set("confluent.value.schema.validation", "true", "t"));
-  world_.Must({FormatVersionSet{kVersionOfSchemas}});
-  EXPECT_FALSE(world_.Create(Marked()).refusal);
-  EXPECT_FALSE(Set("confluent.value.schema.validation", "true", "t"));
 }
 
 TEST_F(SchemasTopic, ValidationConfigsResolve) {

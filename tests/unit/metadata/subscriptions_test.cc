@@ -43,7 +43,6 @@ TEST(Subscriptions, AreRefusedWithKafkasCodes) {
     EXPECT_EQ(Subscribe(world, "s", {"match", kSet, match}), RefusalCode::kInvalidConfig) << match;
   EXPECT_TRUE(world.image->telemetry_subscriptions.empty());
   World older = World::Registered(1, kVersionOfTelemetry - 1);
-  EXPECT_EQ(Subscribe(older, "s", {"metrics", kSet, "*"}), RefusalCode::kUnsupportedVersion);
   EXPECT_FALSE(older.Apply({ConfigSet{ConfigScope::kClientMetrics, "s", "metrics", "*"}}));
 }
 

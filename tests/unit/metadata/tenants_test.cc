@@ -109,11 +109,9 @@ TEST_F(Tenants, AWrongQuotaChangesNothing) {
   EXPECT_TRUE(world_.image->quotas.empty());
 }
 
-TEST_F(Tenants, NothingIsWrittenOrAppliedBelowTheirVersion) {
+TEST_F(Tenants, NothingIsAppliedBelowTheirVersion) {
   world_ = World::Registered(1, kVersionOfQuotas - 1);
   const QuotaSet quota{{{.user = "a"}, kProduce}, 1};
-  EXPECT_EQ(Configure("g", {Set(kHeartbeat, "500")}), RefusalCode::kUnsupportedVersion);
-  EXPECT_EQ(Alter({quota}).error().code, ErrorCode::kUnsupported);
   EXPECT_FALSE(world_.Apply({quota}));
   EXPECT_FALSE(world_.Apply({ConfigSet{ConfigScope::kGroup, "g", kHeartbeat, "500"}}));
 }

@@ -54,11 +54,10 @@ struct TieringRulesTest : testing::Test {
   std::uint8_t topics = 10;
 };
 
-TEST_F(TieringRulesTest, EnablingNeedsTheVersionAndABucket) {
+TEST_F(TieringRulesTest, EnablingNeedsABucket) {
   world = World::Registered(1, kVersionOfTiering - 1);
-  EXPECT_TRUE(Create("t", {on}).contains("kronika cluster upgrade"));
   EXPECT_FALSE(world.Apply({BucketMarked{{0, 1, 7}}}));
-  world.Must({FormatVersionSet{kVersionOfTiering}});
+  world.Must({FormatVersionSet{kFormatVersion}});
   names_bucket = false;
   EXPECT_TRUE(Create("t", {on}).contains("needs a bucket"));
   EXPECT_TRUE(Alter("", {on}).contains("needs a bucket"));

@@ -108,36 +108,6 @@ TEST(CreateTopics, Configs) {
   EXPECT_EQ(world.image->FindTopic("t")->configs, kept) << "also those without an effect";
 }
 
-// While an earlier program may lead, the smallest journal among the replicas decides, wherever they
-// come from.
-TEST(CreateTopics, LargeBatchesNeedReplicasThatTakeThem) {
-  World world = World::Registered(3);
-  ControllerView view = world.View();
-  view.batch_bytes_max = {{{1}, 40 << 20}, {{2}, 40 << 20}, {{3}, 5 << 20}};
-  view.known_versions = {{{1}, 5}, {{2}, 5}, {{3}, 5}};
-  const auto create = [&](std::vector<BrokerId> brokers, const char* bytes) {
-    const TopicRequest request{.name = "large",
-                               .id = TestUuid(99),
-                               .assignment = {std::move(brokers)},
-                               .configs = {{"max.message.bytes", bytes}}};
-    const auto plan = CreateTopics(view, {&request, 1});
-    const auto& refusal = plan.results.front().refusal;
-    if (!refusal) world.Must(plan.records);
-    return refusal ? refusal->text : "";
-  };
-  EXPECT_NE(create({{1}, {3}}, "33554432").find("the journal of broker 3"), std::string::npos);
-  EXPECT_EQ(create({{1}, {2}}, "33554432"), "");
-  const ControllerView now{.image = *world.image,
-                           .live = view.live,
-                           .settings = {},
-                           .known_versions = view.known_versions,
-                           .batch_bytes_max = view.batch_bytes_max};
-  const MoveRequest move{.topic = "large", .partition = 0, .replicas = {{{1}, {3}}}};
-  EXPECT_TRUE(MovePartitions(now, {&move, 1}, true).refusals.front());
-  const TopicRequest more{.name = "large", .partitions = 2, .assignment = {{{2}, {3}}}};
-  EXPECT_TRUE(CreatePartitions(now, {&more, 1}).results.front().refusal);
-}
-
 TopicResult Enlarge(World& world, TopicRequest request) {
   const auto plan = CreatePartitions(world.View(), {&request, 1});
   if (!plan.records.empty()) world.Must(plan.records);
@@ -167,6 +137,20 @@ TEST(CreatePartitions, NumbersGoOnAndWhatIsThereStays) {
   EXPECT_TRUE((*loaded)->SameContent(*world.image));
 }
 
+TEST(CreateTopics, ARestoreWithTooLargeABatchIsRefusedBeforeItBegins) {
+  const World world = World::Registered(3);
+  ControllerView view = world.View();
+  view.batch_bytes_max = {{{1}, 40 << 20}, {{2}, 40 << 20}, {{3}, 5 << 20}};
+  const auto refusal = [&](const char* bytes) {
+    const TopicRequest topic{.name = "restored",
+                             .id = TestUuid(99),
+                             .configs = {{"kronika.restore", "1"}, {"max.message.bytes", bytes}}};
+    return CreateTopics(view, {&topic, 1}).results.front().refusal.value_or(Refusal()).text;
+  };
+  EXPECT_EQ(refusal("5242880"), "");
+  EXPECT_TRUE(refusal("5242881").contains("the journal of broker 3"));
+}
+
 TEST(CreatePartitions, RefusalsNameTheCause) {
   World world = World::Registered(3);
   world.Create({.name = "t", .partitions = 2, .replication_factor = 2});
@@ -187,10 +171,6 @@ TEST(CreatePartitions, RefusalsNameTheCause) {
   EXPECT_EQ(refused({.name = "t", .partitions = 3, .assignment = {{{1}}}}), code);
   EXPECT_EQ(refused({.name = "t", .partitions = 3, .assignment = {{{1}, {9}}}}), code);
   EXPECT_EQ(refused({.name = "t", .partitions = 3, .assignment = {{{3}, {1}}}}), std::nullopt);
-  World old = World::Registered(3, 1);
-  old.Create({.name = "t"});
-  EXPECT_EQ(Enlarge(old, {.name = "t", .partitions = 9}).refusal->code,
-            RefusalCode::kUnsupportedVersion);
 }
 
 TEST(CreateTopics, OneRequestOfManyAnswersEach) {
@@ -304,14 +284,9 @@ TEST(DeleteTopics, TheFloorOfEarlierVersionsStaysForAllNamesAndRisesNoMore) {
   EXPECT_EQ(FloorOfNew(world, "late", 3), Term{40});
 }
 
-World WithLateThird(std::uint32_t version) {
-  World world(3, version);
-  for (const std::int32_t id : {1, 2}) world.Must(*RegisterBroker(*world.image, Registration(id)));
-  return world;
-}
-
 TEST(CreateTopics, AFounderThatHasNotStartedYetGetsItsReplicas) {
-  World world = WithLateThird(kFormatVersion);
+  World world(3);
+  for (const std::int32_t id : {1, 2}) world.Must(*RegisterBroker(*world.image, Registration(id)));
   EXPECT_EQ(world.Create({.name = "default", .partitions = 3}).replication_factor, 3);
   for (const auto& partition : world.image->FindTopic("default")->partitions)
     EXPECT_EQ(partition->members.voters.back().broker, BrokerId{3}) << "it is the last to lead";
@@ -320,10 +295,6 @@ TEST(CreateTopics, AFounderThatHasNotStartedYetGetsItsReplicas) {
   world.Create({.name = "two", .partitions = 6, .replication_factor = 2});
   for (const auto& partition : world.image->FindTopic("two")->partitions)
     EXPECT_FALSE(partition->members.ReplicaOf({3}).valid()) << "it could not be written";
-
-  World earlier = WithLateThird(5);
-  EXPECT_EQ(earlier.Create({.name = "default"}).replication_factor, 2);
-  EXPECT_FALSE(earlier.image->FindTopic("default")->default_replicas);
 }
 
 TEST(CreateTopics, ATopicNotesADefaultNumberOfReplicasUntilSomebodyLowersIt) {

@@ -18,9 +18,7 @@ Ids BrokersOf(const std::vector<raft::ReplicaId>& replicas) {
 
 class VotersTest : public testing::Test {
  protected:
-  void Found(std::int32_t founders, std::uint32_t version = kFormatVersion) {
-    world_ = World::Registered(founders, version);
-  }
+  void Found(std::int32_t founders) { world_ = World::Registered(founders); }
   void Register(std::int32_t id, std::string rack = "") {
     world_.Must(*RegisterBroker(*world_.image, Registration(id, 1, std::move(rack))));
   }
@@ -206,25 +204,6 @@ TEST_F(VotersTest, ALearnerTakesThePlaceOfALostDirectory) {
   EXPECT_EQ(Voters(), (Ids{1, 2, 4}));
   EXPECT_EQ(Learners(), (Ids{3}));
   EXPECT_GT(world_.image->metadata_group.ReplicaOf({3}).incarnation.value, replaced.value);
-}
-
-// Earlier programs may lead, and know no other rule.
-TEST_F(VotersTest, BeforeVersionTwoOnlyFoundersVote) {
-  Found(3, 1);
-  Register(4);
-  Register(5);
-  EXPECT_EQ(Settle(), 0);
-  world_.Must(*ReplaceBroker(*world_.image, {3}, TestUuid(77)));
-  Settle();
-  EXPECT_EQ(Voters(), (Ids{1, 2}));
-  auto back = Registration(3);
-  back.directory = TestUuid(77);
-  world_.Must(*RegisterBroker(*world_.image, back));
-  Settle();
-  EXPECT_EQ(Voters(), (Ids{1, 2, 3}));
-  world_.Must({FormatVersionSet{.version = 2}});
-  Settle();
-  EXPECT_EQ(Voters(), (Ids{1, 2, 3, 4, 5}));
 }
 
 }  // namespace

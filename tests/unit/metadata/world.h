@@ -8,6 +8,7 @@
 
 #include "metadata/controller/controller.h"
 #include "metadata/controller/voters.h"
+#include "metadata/image/format_version.h"
 #include "metadata/image/image.h"
 
 namespace kronika::metadata {
@@ -81,7 +82,13 @@ class World {
   TopicResult Create(TopicRequest request) {
     if (request.id.IsZero())
       request.id = TestUuid(static_cast<std::uint8_t>(100 + image->topics.size()));
-    const auto plan = CreateTopics(View(), {&request, 1});
+    auto plan = CreateTopics(View(), {&request, 1});
+    // For tests of replay: the controllers of those versions skipped no group ids.
+    if (image->format_version < kVersionOfShards && !plan.records.empty()) {
+      GroupId next = image->next_group;
+      for (auto& each : std::get<TopicCreated>(plan.records.back()).partitions)
+        each.group = {next.value++};
+    }
     if (!plan.records.empty()) Must(plan.records);
     return plan.results.front();
   }

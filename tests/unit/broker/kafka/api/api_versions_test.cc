@@ -62,18 +62,42 @@ TEST(ApiVersions, ChecksTheSoftwareNameFromVersion3On) {
 // Clients pass over features that they do not know; `kafka-features.sh describe` prints them.
 TEST(ApiVersions, TellsWhichMetadataVersionIsKnownAndWhichOneRuns) {
   FakeCluster cluster;
-  auto response = cluster.Call(Request(), 3);
+  const auto response = cluster.Call(Request(), 3);
   ASSERT_EQ(response.supported_features.size(), 1u);
   EXPECT_EQ(response.supported_features[0].name, "kronika.metadata.version");
   EXPECT_EQ(response.supported_features[0].min_version, 1);
   EXPECT_EQ(response.supported_features[0].max_version,
             static_cast<std::int16_t>(metadata::kFormatVersion));
-  EXPECT_TRUE(response.finalized_features.empty()) << "a cluster that is not founded runs none";
-  cluster.SetMetadataVersion(1);
-  response = cluster.Call(Request(), 4);
-  ASSERT_EQ(response.finalized_features.size(), 1u);
-  EXPECT_EQ(response.finalized_features[0].max_version_level, 1);
-  EXPECT_GE(response.finalized_features_epoch, 0);
+  std::map<std::string, int> levels;
+  for (const auto& each : response.finalized_features) levels[each.name] = each.max_version_level;
+  EXPECT_EQ(levels, (decltype(levels){{"kronika.metadata.version", 17},
+                                      {"transaction.version", 2},
+                                      {"group.version", 1},
+                                      {"share.version", 2},
+                                      {"streams.version", 1}}));
+  cluster.SetMetadataVersion(18);
+  EXPECT_GT(cluster.Call(Request(), 4).finalized_features_epoch, response.finalized_features_epoch);
+}
+
+TEST(UpdateFeatures, KafkasFeaturesKeepTheirLevelsAndRaiseNothing) {
+  FakeCluster cluster;
+  using Update = kafka::UpdateFeaturesRequest::Update;
+  const auto update = [&](std::vector<Update> updates) {
+    return cluster.Call(kafka::UpdateFeaturesRequest{.feature_updates = std::move(updates)}, 2)
+        .error_code;
+  };
+  const KafkaError refused = KafkaError::kInvalidUpdateVersion;
+  const Update groups{.feature = "group.version", .max_version_level = 1};
+  EXPECT_EQ(update({{.feature = "group.version", .max_version_level = 0}}), refused);
+  EXPECT_EQ(update({{.feature = "group.version", .max_version_level = 1, .upgrade_type = 2}}),
+            refused);
+  EXPECT_EQ(update({groups, {.feature = "share.version", .max_version_level = 1}}), refused);
+  EXPECT_EQ(update({groups, {.feature = "kronika.metadata.version", .max_version_level = 18}}),
+            refused);
+  EXPECT_EQ(update({groups, {.feature = "transaction.version", .max_version_level = 2}}),
+            KafkaError::kNone);
+  ASSERT_EQ(cluster.raised.size(), 1u);
+  EXPECT_EQ(cluster.raised[0].version, 17u);
 }
 
 TEST(UpdateFeatures, AsksTheControllerAndTellsItsWord) {

@@ -2,7 +2,6 @@
 // one was read (safety rule C10).
 #include <gtest/gtest.h>
 
-#include "metadata/image/format_version.h"
 #include "proto/kafka/init_producer_id.h"
 #include "tests/unit/broker/kafka/api/groups_fixture.h"
 
@@ -26,7 +25,6 @@ TEST_F(GroupsTest, NothingOfADeletedTopicReachesItsSuccessor) {
 }
 
 TEST_F(GroupsTest, NothingOfASuccessorReachesATopicThatGotItsNameBack) {
-  cluster_.SetMetadataVersion(metadata::kVersionOfNameFloors);
   const std::string member = Stable();
   cluster_.ApplyRecord(metadata::TopicHidden{.topic = topic_, .epoch_floor = Term{21}});
   const Uuid successor = cluster_.AddTopic("t", 2);
@@ -57,7 +55,6 @@ TEST_F(GroupsTest, ACommitForASuccessorThatIsNotKnownYetIsRefused) {
 }
 
 TEST_F(GroupsTest, AMemberFromAMirrorsSourceCommitsWithItsOldEpoch) {
-  cluster_.SetMetadataVersion(metadata::kVersionOfMirrors);
   const metadata::MirrorLink link{.name = "l", .id = Uuid{{99}}, .source_cluster = "source"};
   cluster_.ApplyRecord(metadata::MirrorLinkCreated{link, 1000});
   cluster_.ApplyRecord(metadata::MirrorBegun{

@@ -2,7 +2,6 @@
 // such groups.
 #include <gtest/gtest.h>
 
-#include "metadata/image/format_version.h"
 #include "proto/kafka/consumer_group_describe.h"
 #include "proto/kafka/consumer_group_heartbeat.h"
 #include "proto/kafka/delete_groups.h"
@@ -25,7 +24,6 @@ using Numbers = std::vector<std::int32_t>;
 class ConsumerProtocol : public testing::Test {
  protected:
   void SetUp() override {
-    cluster_.SetMetadataVersion(metadata::kVersionOfConsumerGroups);
     topic_ = cluster_.AddTopic("t", 2);
     cluster_.AddOffsetsTopic(1);
     ASSERT_NO_FATAL_FAILURE(Send(Joining("m")));
@@ -111,7 +109,6 @@ TEST_F(ConsumerProtocol, OffsetsGoByTopicIdAndMemberEpoch) {
 }
 
 TEST_F(ConsumerProtocol, OldCommitsTellAShareGroupFromAnAbsentOne) {
-  cluster_.SetMetadataVersion(metadata::kVersionOfShareGroups);
   kafka::ShareGroupHeartbeatRequest join{.group_id = "shared", .member_id = "m"};
   join.subscribed_topic_names = std::vector<std::string_view>{"t"};
   ASSERT_EQ(cluster_.Call(join, 1).error_code, kNone);
@@ -172,7 +169,6 @@ TEST_F(ConsumerProtocol, AnEmptyGroupExpiresWithItsLastOffset) {
 }
 
 TEST_F(ConsumerProtocol, AGroupsOwnTimesCountFromTheNextHeartbeatOn) {
-  cluster_.SetMetadataVersion(metadata::kVersionOfGroupConfigs);
   const auto interval_with = [&](const std::string& name, const std::string& value) {
     cluster_.ApplyRecord(metadata::ConfigSet{metadata::ConfigScope::kGroup, "g", name, value});
     cluster_.groups->OnImage({});

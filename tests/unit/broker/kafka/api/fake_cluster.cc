@@ -53,6 +53,7 @@ FakeCluster::FakeCluster(const FakeClusterOptions& options)
   }
   image = metadata::FoundingImage(cluster, voters);
   for (int id = 1; id <= 3; ++id) ApplyRecord(Registration(id));
+  SetMetadataVersion(17);  // the lowest that serves clients
   services.admin = this;
   services.creator = &creator;
   services.data_dirs = [this] { return data_dirs; };

@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include "broker/coordinator/transaction/confirmer.h"
-#include "metadata/image/format_version.h"
 #include "tests/unit/broker/kafka/api/fake_cluster.h"
 #include "wal/record_builder.h"
 
@@ -247,7 +246,6 @@ class TransactionalProduceTest : public ProduceTest, public TransactionConfirmer
 };
 
 TEST_F(TransactionalProduceTest, Version12AddsThePartition) {
-  cluster.SetMetadataVersion(metadata::kVersionOfTransactions);
   EXPECT_EQ(Produce(11), KafkaError::kNone);
   EXPECT_EQ(Produce(12), KafkaError::kNone);
   EXPECT_EQ(Produce(12, std::nullopt), KafkaError::kTransactionalIdAuthorizationFailed);
@@ -261,7 +259,6 @@ TEST_F(TransactionalProduceTest, Version12AddsThePartition) {
 }
 
 TEST_F(TransactionalProduceTest, RefusalsAreToldInTheClientsVersion) {
-  cluster.SetMetadataVersion(metadata::kVersionOfTransactions);
   answer = KafkaError::kTransactionAbortable;
   EXPECT_EQ(Produce(10), KafkaError::kInvalidTxnState);
   EXPECT_EQ(Produce(11), answer);

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "metadata/configs/topic_configs.h"
-#include "metadata/image/format_version.h"
 #include "proto/kafka/describe_user_scram_credentials.h"
 #include "proto/kafka/produce.h"
 #include "tests/unit/broker/kafka/api/fake_cluster.h"
@@ -17,7 +16,6 @@ using metadata::Operation;
 class RestoreApi : public testing::Test {
  protected:
   void Begin() {
-    cluster_.SetMetadataVersion(metadata::kFormatVersion);
     cluster_.AddTopic("marked", 1);
     cluster_.AddTopic("whole", 1);
     cluster_.ApplyRecord(metadata::ConfigSet{.scope = metadata::ConfigScope::kTopic,

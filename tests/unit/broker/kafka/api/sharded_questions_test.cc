@@ -8,7 +8,6 @@
 #include "broker/coordinator/transaction/transaction_parts.h"
 #include "broker/handlers/catch_up_wait.h"
 #include "broker/leadership/watermarks.h"
-#include "metadata/image/format_version.h"
 #include "proto/kafka/delete_records.h"
 #include "proto/kafka/describe_log_dirs.h"
 #include "proto/kafka/describe_producers.h"
@@ -54,7 +53,6 @@ TEST_F(ShardedQuestionsTest, ALatePartitionTimesOutAloneAndTheAnswersKeepTheirPl
 }
 
 TEST_F(ShardedQuestionsTest, WhatAReplicaAnswersAtOnceMeetsATimeLimitOfZero) {
-  cluster_.SetMetadataVersion(metadata::kVersionOfLogStarts);
   At(0).status.leads = false;
   const kafka::DeleteRecordsRequest request{
       .topics = {{.name = "t", .partitions = {{.partition_index = 0}}}}, .timeout_ms = 0};

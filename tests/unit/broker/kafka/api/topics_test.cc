@@ -2,7 +2,6 @@
 // its answer. DeleteRecords.
 #include <gtest/gtest.h>
 
-#include "metadata/image/format_version.h"
 #include "proto/kafka/alter_configs.h"
 #include "proto/kafka/create_partitions.h"
 #include "proto/kafka/create_topics.h"
@@ -192,10 +191,6 @@ TEST(DeleteRecords, IsTheLeadersToDoAndNotForEveryTopic) {
     asked.partitions.push_back({.partition_index = 0, .offset = 7});
   }
   request.topics[0].partitions.push_back({.partition_index = 1, .offset = 7});
-  EXPECT_EQ(cluster.Call(request, 2).topics.at(0).partitions.at(0).error_code,
-            KafkaError::kUnsupportedVersion)
-      << "older brokers would pass over it, and bring the records back";
-  cluster.SetMetadataVersion(metadata::kVersionOfLogStarts);
   for (std::int16_t version = 0; version <= 2; ++version) {
     const auto answer = cluster.Call(request, version);
     const auto& first = answer.topics.at(0).partitions;

@@ -2,7 +2,6 @@
 // and expiry. tests/property/offsets has the orders of records.
 #include <gtest/gtest.h>
 
-#include "metadata/image/format_version.h"
 #include "proto/kafka/delete_groups.h"
 #include "proto/kafka/join_group.h"
 #include "proto/kafka/offset_commit.h"
@@ -23,7 +22,6 @@ class TransactionalOffsets : public testing::Test, public TransactionConfirmer {
  protected:
   TransactionalOffsets()
       : offsets_(cluster_.AddOffsetsTopic(1)), topic_(cluster_.AddTopic("t", 1)) {
-    cluster_.SetMetadataVersion(metadata::kVersionOfTransactions);
     cluster_.services.confirmer = this;
     cluster_.dispatcher = std::make_unique<Dispatcher>(cluster_.services);
   }

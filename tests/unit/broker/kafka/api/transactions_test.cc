@@ -25,7 +25,6 @@ constexpr std::int64_t kProducer = 1000;
 class TransactionsTest : public testing::Test {
  protected:
   void SetUp() override {
-    cluster_.SetMetadataVersion(4);
     state_ = &cluster_.At(cluster_.AddTransactionTopic(1), 0);
     before_topic_ = cluster_.image;
     topic_ = cluster_.AddTopic("t", 2);
@@ -91,7 +90,6 @@ class TransactionsTest : public testing::Test {
 
 TEST(FindCoordinator, MakesTheTopicOfTransactionsAtTheFirstUse) {
   FakeCluster cluster;
-  cluster.SetMetadataVersion(4);
   const kafka::FindCoordinatorRequest request{.key = "a", .key_type = 1};
   EXPECT_EQ(cluster.Call(request, 3).error_code, kCoordinatorNotAvailable);
   EXPECT_EQ(cluster.created.at(0).topics.at(0).name, kTransactionTopic);
@@ -154,7 +152,6 @@ TEST_F(TransactionsTest, ATopicThatIsCreatedAgainIsNotInTheTransaction) {
 
 // It may come back (safety rule T7).
 TEST_F(TransactionsTest, AHiddenTopicGetsItsMarkers) {
-  cluster_.SetMetadataVersion(5);
   Add({0});
   cluster_.ApplyRecord(metadata::TopicHidden{.topic = topic_});
   Commit();
@@ -163,7 +160,6 @@ TEST_F(TransactionsTest, AHiddenTopicGetsItsMarkers) {
 }
 
 TEST_F(TransactionsTest, AHiddenTopicIsReportedOnlyIfNothingElseBlocksTheTransaction) {
-  cluster_.SetMetadataVersion(5);
   const Uuid live = cluster_.AddTopic("live", 1);
   Add({0, 1});
   Add({0}, "live");
