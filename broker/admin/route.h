@@ -19,8 +19,8 @@ enum class Need : std::uint8_t { kNothing, kLogin, kDescribe, kAlter, kRecover }
 inline constexpr std::string_view kAnyMethod = "*";
 inline constexpr std::string_view kJsonType = "application/json";
 inline constexpr std::string_view kBinaryType = "application/octet-stream";
-// In an Accept header it has the effect of ?format=json, which earlier releases may refuse. It is
-// not application/json, which many HTTP libraries send unasked to routes whose default is text.
+// In an Accept header it has the effect of ?format=json. It is not application/json, which many
+// HTTP libraries send unasked to routes whose default is text.
 inline constexpr std::string_view kAcceptJson = "application/vnd.kronika+json";
 
 struct RouteDetails {

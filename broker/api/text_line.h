@@ -71,18 +71,4 @@ std::string ToLine(const auto& first, const auto&... others) {
   return line + "\n";
 }
 
-class TextLine {
- public:
-  explicit TextLine(std::string_view text) : rest_(text) {}
-
-  // Takes the next words. False if one is missing or not of its type.
-  bool Read(auto&... words) { return (FromWord(TakePart(rest_, ' '), words) && ...); }
-  // The same, and false if more follows.
-  bool ReadAll(auto&... words) { return Read(words...) && rest_.empty(); }
-  std::string_view rest() const { return rest_; }
-
- private:
-  std::string_view rest_;
-};
-
 }  // namespace kronika::broker::api

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "base/plural.h"
-#include "broker/api/released_text.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/rpc/peer_calls.h"
 #include "broker/rpc/report_payload.h"
@@ -98,16 +97,10 @@ api::BrokerStorage StorageWithBucket(const BucketParts& parts, const TierTotals&
           .problem = api::UnlessEmpty(StorageProblems(parts, summary))};
 }
 
-// A broker of an earlier release sends only the lines.
 api::BrokerStorage StorageOfPeer(BrokerId id, const Result<wire::StorageReport>& response) {
-  Result<api::BrokerStorage> out;
-  if (!response) {
-    out = std::unexpected(response.error());
-  } else if (response->report().empty()) {
-    out = api::FromPeerText(id, response->lines());
-  } else {
-    out = ReadPayload<api::BrokerStorage>(AsBytes(response->report()), kMalformedReport);
-  }
+  auto out = response.and_then([](const wire::StorageReport& sent) {
+    return ReadPayload<api::BrokerStorage>(AsBytes(sent.report()), kMalformedReport);
+  });
   if (out) return std::move(*out);
   return {.broker = id, .why_not = "the broker is not responding: " + out.error().text};
 }
@@ -159,7 +152,6 @@ Slice StorageReports::Encode(const TierTotals& totals, const TierSummary& summar
   wire::StorageReport report;
   report.set_location(own.location.value_or(""));
   report.set_finds_marks(parts_.owner && parts_.owner->FindsMarks());
-  report.set_lines(api::ToPeerText(own));
   report.set_report(WritePayload(own));
   return Slice::CopyOf(EncodePayload(report));
 }

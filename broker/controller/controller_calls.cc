@@ -4,7 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "broker/api/released_text.h"
 #include "broker/rpc/report_payload.h"
 #include "metadata/identity/identity.h"
 #include "metadata/image/format_version.h"
@@ -149,7 +148,6 @@ void ControllerCalls::Run(op::DescribeBalance, const Requester& who, Nothing,
     describe_balance_([done = std::move(done)](const Result<api::BalancePlan>& plan) mutable {
       if (!plan) return done(std::unexpected(plan.error()));
       wire::BalanceText text;
-      text.set_lines(api::ToText(*plan));
       text.set_report(WritePayload(*plan));
       done(Slice::CopyOf(EncodePayload(text)));
     });

@@ -1,5 +1,4 @@
 // The routes of the balancer, which the controller answers; see handlers.h.
-#include "broker/api/released_text.h"
 #include "broker/handlers/handlers.h"
 #include "broker/rpc/operations.h"
 #include "broker/rpc/report_payload.h"
@@ -8,14 +7,9 @@
 namespace kronika::broker {
 namespace {
 
-// A controller of an earlier release sends only the lines.
 Result<api::BalancePlan> PlanOf(const Result<wire::BalanceText>& response) {
   if (!response) return std::unexpected(response.error());
-  if (!response->report().empty())
-    return ReadPayload<api::BalancePlan>(AsBytes(response->report()), kMalformedReport);
-  api::BalancePlan plan;
-  if (api::FromText(response->lines(), plan)) return plan;
-  return Fail(ErrorCode::kCorruption, std::string(kMalformedReport));
+  return ReadPayload<api::BalancePlan>(AsBytes(response->report()), kMalformedReport);
 }
 
 void GetBalance(Handlers& handlers, const admin::ExchangeOf<admin::route::kBalance>& call) {

@@ -41,7 +41,6 @@ std::string DescribeShortDisk(BrokerId broker, const std::optional<DiskShortage>
                      shortage->Describe(), advice);
 }
 
-// The commands of release 0.4.0 match "broker N serves no clients".
 std::string DescribeHang(BrokerId broker, std::string_view what, const std::string& oldest_call) {
   return fmt::format(
       "broker {0} serves no clients because {1} hangs{2}; check its disk, and run `kronika broker "
@@ -95,7 +94,7 @@ std::string_view Name(UnfitReason reason) {
 
 UnfitReasons UnfitReasons::WithShortDisk(bool is_short) const {
   UnfitReasons out = *this;
-  // Frames call a disk short while a segment hangs, too: earlier releases know no other reason.
+  // Frames call a disk short while a segment hangs, too.
   if (is_short && !Hangs()) out.Set(UnfitReason::kShortDisk, true);
   return out;
 }

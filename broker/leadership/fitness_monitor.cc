@@ -118,11 +118,7 @@ void FitnessMonitor::ExchangeReports() {
 Slice FitnessMonitor::EncodeReport() const {
   const FitnessReport& report = judge_.report();
   wire::FitnessReport out;
-  // Release 0.4.0 knows a hanging checkpoint as a hanging segment.
-  UnfitReasons for_older = report.reasons;
-  if (for_older.Has(UnfitReason::kCheckpointHangs)) for_older.Set(UnfitReason::kSegmentsHang, true);
-  out.set_reasons(for_older.bits);
-  out.set_exact_reasons(report.reasons.bits);
+  out.set_reasons(report.reasons.bits);
   out.set_oldest_call(report.oldest_call);
   if (report.write_time)
     out.set_write_ms(static_cast<std::uint32_t>(*report.write_time / std::chrono::milliseconds(1)));
@@ -134,7 +130,7 @@ Slice FitnessMonitor::EncodeReport() const {
 void FitnessMonitor::TakeReport(BrokerId peer, const Slice& payload) {
   const auto in = DecodePayload<wire::FitnessReport>(payload.bytes());
   if (!in) return;
-  FitnessReport report{.reasons = {in->has_exact_reasons() ? in->exact_reasons() : in->reasons()},
+  FitnessReport report{.reasons = {in->reasons()},
                        .bucket_problem = in->bucket_problem(),
                        .oldest_call = in->oldest_call()};
   if (in->has_write_ms()) report.write_time = std::chrono::milliseconds(in->write_ms());

@@ -12,10 +12,8 @@ namespace {
 // earlier release cannot make.
 bool IsUnknownRoute(const AdminAnswer& answer) {
   const std::string& text = answer.body;
-  if (answer.status == 405) {
-    return text.starts_with("this HTTP method is not supported for this path") ||
-           text.starts_with("only GET is answered here");
-  }
+  if (answer.status == 405)
+    return text.starts_with("this HTTP method is not supported for this path");
   return answer.status == 404 &&
          (text.starts_with("try /") || text.starts_with("no service on this broker"));
 }
@@ -28,7 +26,8 @@ Result<AdminAnswer> SendToRoute(const AdminAccess& admin, const broker::admin::R
   KRONIKA_ASSIGN(auto answer,
                  AskAdminPort(admin.address, fmt::format("{} {}", spec.method, request.target()),
                               admin.security, {request.body(), options.patience}));
-  if (answer.status == 200 || answer.status == spec.negative_status) return answer;
+  const bool is_verdict = answer.status == spec.negative_status && answer.body.starts_with('{');
+  if (answer.status == 200 || is_verdict) return answer;
   if (IsUnknownRoute(answer)) {
     return Fail(ErrorCode::kUnsupported,
                 "this broker runs an earlier release, which does not support this command: "

@@ -1,5 +1,5 @@
 // Calls the routes of a broker's admin port (broker/admin/routes.h) with their request and response
-// types. It asks for JSON, and reads the line formats with which earlier releases respond.
+// types.
 //
 // Main thread; blocks.
 #pragma once
@@ -9,7 +9,6 @@
 
 #include "broker/admin/parameters.h"
 #include "broker/admin/routes.h"
-#include "broker/api/released_text.h"
 #include "broker/rpc/payload_fields.h"
 #include "cmd/kronika/admin/admin_port.h"
 #include "cmd/kronika/admin/json_reader.h"
@@ -33,7 +32,8 @@ struct CallOptions {
 // For a refusal that says by itself what it is about. It keeps all its lines.
 inline const CallOptions kPlainRefusal{.where = ""};
 
-// The response with status 200 or the route's negative status. Errors: as for CallAdmin().
+// A response with status 200, or a report with the route's negative status.
+// Errors: as for CallAdmin().
 Result<AdminAnswer> SendToRoute(const AdminAccess& admin, const broker::admin::RouteSpec& spec,
                                 const broker::admin::ParameterWriter& request,
                                 const CallOptions& options);
@@ -42,9 +42,6 @@ Result<schema::Json> ParseReport(std::string_view body);
 
 template <api::Report Response>
 Status ReadReport(std::string_view body, Response& out) {
-  if constexpr (api::HasReleasedText<Response>) {
-    if (!body.starts_with('{')) return api::FromText(body, out);
-  }
   KRONIKA_ASSIGN(const auto json, ParseReport(body));
   if (ReadJson(json, out)) return {};
   return Fail(ErrorCode::kCorruption, "does not have the expected members");
@@ -59,6 +56,8 @@ Result<Response> CallAdmin(const AdminAccess& admin,
                            const CallOptions& options = {}) {
   broker::admin::ParameterWriter parameters(route);
   Request::Parameters(parameters, request);
+  // Unlike the Accept header, this passes every proxy.
+  if constexpr (api::Report<Response>) parameters.Query({"format", ""}, std::string("json"));
   KRONIKA_ASSIGN(auto answer, SendToRoute(admin, route, parameters, options));
   if constexpr (std::same_as<Response, api::Document>) {
     return api::Document::Of(std::move(answer.body));

@@ -1,6 +1,6 @@
 """The commands of the admin port behind an HTTP proxy: they accept any valid framing, and fail on a report that is not complete.
 
-One proxy drops the Accept header, so that the commands get the line formats, as from an earlier release. The other passes it on.
+The proxy drops all request headers.
 """
 
 import http.client
@@ -9,7 +9,6 @@ import json
 import sys
 import threading
 from pathlib import Path
-from typing import ClassVar
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
@@ -18,33 +17,20 @@ from process import run
 
 DIRECTORY = "aJvWTLQrQ8m3jsIo6s2unQ"
 LENGTH = "kronika-body-length"
-# The proxy itself gives the responses that one broker without a bucket cannot, in the format of release 0.4.0.
-CANNED = {
-    "/v1/brokers/1/add": f"known {DIRECTORY}\n",
-    "/v1/brokers/1/can-stop": "broker 1 can stop\n",
-    "/v1/brokers/1/can-stop?format=json": '{"broker":1,"can_stop":true,"should_wait":false,"message":"broker 1 can stop\\n"}\n',
-    "/v1/brokers/1/drain": "ok\n",
-    "/v1/brokers/1/state": "state drained\nleads 0\nreplicas 1\nbytes 9\nstuck 0\nalone 0\n",
-    "/v1/brokers/1/undrain": "ok\n",
-    "/v1/brokers/2/decommission": "ok\n",
-    "/v1/brokers/2/state": "state gone\nleads 0\nreplicas 0\nbytes 0\nstuck 0\nalone 0\n",
-    f"/v1/brokers/2/replace?uuid={DIRECTORY}": "ok\n",
-    "/v1/storage/claim": "ok\n",
-    "/v1/storage/losses": "newer orders 12 3\n"}
 ACCEPTED = {"notes": []}
 DRAINED = {"id": 1, "state": "drained", "leads": 0, "replicas": 1, "bytes": 9, "stuck": 0, "alone": 0, "reasons": []}
 CAN_STOP = {"broker": 1, "can_stop": True, "should_wait": False, "message": "broker 1 can stop\n"}
 LOSS = {"kind": "newer", "topic": "orders", "offsets": 12, "survey": 3}
-CANNED_JSON = {
+# The proxy itself gives the responses that one broker without a bucket cannot.
+CANNED = {
     "/v1/brokers/1/add": {"directory": DIRECTORY, "was_member": True},
     "/v1/brokers/1/can-stop": CAN_STOP,
-    "/v1/brokers/1/can-stop?format=json": CAN_STOP,
     "/v1/brokers/1/drain": ACCEPTED,
     "/v1/brokers/1/state": DRAINED,
     "/v1/brokers/1/undrain": ACCEPTED,
     "/v1/brokers/2/decommission": ACCEPTED,
     "/v1/brokers/2/state": DRAINED | {"id": 2, "state": "gone", "replicas": 0, "bytes": 0},
-    f"/v1/brokers/2/replace?uuid={DIRECTORY}": {"was_replaced": False},
+    "/v1/brokers/2/replace": {"was_replaced": False},
     "/v1/storage/claim": ACCEPTED,
     "/v1/storage/losses": {"losses": [LOSS]}}
 # Each command, and the paths that it reads.
@@ -118,14 +104,13 @@ class Relay(http.server.BaseHTTPRequestHandler):
         request = self.rfile.read(int(self.headers["Content-Length"]))
         path = self.path.partition("?")[0]
         proxy.paths.append(path)
-        if self.path in proxy.canned:
-            body = proxy.canned[self.path].encode()
+        if path in CANNED:
+            body = json_line(CANNED[path]).encode()
         else:
             broker = http.client.HTTPConnection("127.0.0.1", proxy.broker_port, timeout=60)
-            broker.request(self.command, self.path, request, {name: self.headers[name] for name in proxy.passed if name in self.headers})
+            broker.request(self.command, self.path, request)
             body = broker.getresponse().read()
             broker.close()
-        proxy.bodies[path] = body
         self.wfile.write((proxy.frame if proxy.only in (None, path) else sized)(body))
 
     do_GET = do_POST = relay
@@ -136,8 +121,6 @@ class Relay(http.server.BaseHTTPRequestHandler):
 
 class BehindProxy(ClusterTest):
     BROKERS = 1
-    PASSED_HEADERS = ()
-    CANNED_BODIES: ClassVar = CANNED
 
     @classmethod
     def missing(cls):
@@ -148,7 +131,6 @@ class BehindProxy(ClusterTest):
         super().setUpClass()
         cls.proxy = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Relay)
         cls.proxy.broker_port = cls.cluster.admin_port(0)
-        cls.proxy.passed, cls.proxy.canned, cls.proxy.bodies = cls.PASSED_HEADERS, cls.CANNED_BODIES, {}
         threading.Thread(target=cls.proxy.serve_forever, daemon=True).start()
         cls.addClassCleanup(cls.proxy.server_close)
         cls.addClassCleanup(cls.proxy.shutdown)
@@ -168,9 +150,8 @@ class BehindProxy(ClusterTest):
         self.assertIn(f"127.0.0.1:{self.cluster.port(0)}", self.through("broker list", chunked).stdout)
 
     def test_a_damaged_response_fails_every_command(self):
-        # An empty list of losses is valid. These commands retry an error status, or only take a hint from that path.
-        passes = {("/v1/storage/losses", "empty"), ("/v1/brokers/1/state", "the proxy's 404"),
-                  ("/v1/brokers/2/state", "the proxy's 404"), ("/v1/brokers", "the proxy's 404")}
+        # These commands retry an error status, or only take a hint from that path.
+        passes = {(path, "the proxy's 404") for path in ("/v1/brokers/1/state", "/v1/brokers/2/state", "/v1/brokers")}
         for command, paths in COMMANDS.items():
             for path, name in ((path, name) for path in paths for name in DAMAGED if (path, name) not in passes):
                 with self.subTest(command=command, path=path, damage=name):
@@ -178,22 +159,9 @@ class BehindProxy(ClusterTest):
                     self.assertEqual(1, done.returncode, done.stdout + done.stderr)
                     self.assertEqual(path, self.proxy.paths[-1], "the command went on")
 
-    def test_a_check_passes_only_with_evidence(self):
-        for report, code in (("check 1\ndone 1 1 1 9 0\n", 0), ("check 1\ndone 1 1 1 9 0\ndamaged 1 -1 t 0 5 a bad checksum\n", 10),
-                             ("check 1\n", 1), ("check 1\ndone 1 1\n", 1), ("done 1 1 1 9 0\n", 1),
-                             ("check 1\ndone 1 1 1 9 0\nunheard-of 1 -1 t 0 5 text\n", 1)):
-            with self.subTest(report=report):
-                self.assertEqual(code, self.through("cluster check", lambda _, text=report: sized(text.encode())).returncode)
-
-    def test_no_losses_count_only_if_http_proves_it(self):
-        for frame, code in ((sized(b""), 0), (chunked(b""), 0), (response(b"", {}), 1), (response(b"", {LENGTH: 0}), 1)):
-            with self.subTest(response=frame):
-                done = self.through("storage claim --yes --accept-loss", lambda _, whole=frame: whole, "/v1/storage/losses")
-                self.assertEqual((code, code == 0), (done.returncode, "/v1/storage/claim" in self.proxy.paths), done.stderr)
-
     def test_a_proxys_status_is_not_taken_for_the_brokers(self):
         done = self.through("storage claim --yes", lambda _: sized(b"not allowed\n", status="405 Not Allowed"), "/v1/storage/losses")
-        self.assertEqual((1, False), (done.returncode, "/v1/storage/claim" in self.proxy.paths), "it passed for an earlier release")
+        self.assertEqual((1, False), (done.returncode, "/v1/storage/claim" in self.proxy.paths))
         done = self.through("mirror status", lambda _: sized(b"timeout\n", status="504 Gateway Timeout"))
         self.assertEqual((1, ["/v1/mirror/status"]), (done.returncode, self.proxy.paths), "only a 503 is repeated")
 
@@ -211,19 +179,7 @@ class BehindProxy(ClusterTest):
         answer = broker.getresponse()
         self.assertEqual(str(len(answer.read())), answer.headers[LENGTH])
 
-
-class BehindProxyWithJson(BehindProxy):
-    PASSED_HEADERS = ("Accept",)
-    CANNED_BODIES: ClassVar = {target: json_line(report) for target, report in CANNED_JSON.items()}
-
-    def test_the_commands_get_json(self):
-        for command, paths in COMMANDS.items():
-            self.through(command, sized)
-            for path in set(paths) - {"/v1/mirror/status"}:
-                with self.subTest(command=command, path=path):
-                    self.assertIsInstance(json.loads(self.proxy.bodies[path]), dict)
-
-    def test_a_json_check_passes_only_with_evidence(self):
+    def test_a_check_passes_only_with_evidence(self):
         clean = {"broker": 1, "unreached": None, "done": True, "replicas_done": 1, "replicas": 1, "bytes_read": 9, "findings_left_out": 0}
         damaged = {"finding": "damaged", "topic": "t", "partition": 0, "offset": 5, "peer": -1, "detail": "a bad checksum"}
         for brokers, code in (([clean | {"findings": []}], 0), ([clean | {"findings": [damaged]}], 10), ([], 1), ([clean], 1),

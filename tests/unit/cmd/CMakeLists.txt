@@ -1,5 +1,5 @@
 kronika_test(unit_cmd
-  dir_rules_test.cc mirror_source_test.cc shard_count_test.cc
+  dir_rules_test.cc mirror_source_test.cc shard_count_test.cc admin_samples_test.cc
   mirror_promotion_test.cc mirror_commands_test.cc mirror_switch_test.cc emptying_plan_test.cc container_settings_test.cc
   verify_checker_test.cc verify_history_test.cc verify_transactions_test.cc verify_queue_test.cc output_test.cc histogram_test.cc
   health_test.cc assignors_test.cc time_text_test.cc profiles_test.cc progress_test.cc fetcher_test.cc input_lines_test.cc

@@ -1,83 +1,14 @@
-// The reports of the admin API in each of their forms: released lines, JSON, and peers' payloads.
+// The reports of the admin API as JSON, and as peers' payloads.
 #include <gtest/gtest.h>
 
-#include <filesystem>
-#include <fstream>
-#include <sstream>
-
+#include "broker/api/balance.h"
+#include "broker/api/brokers.h"
 #include "broker/api/json.h"
-#include "broker/api/released_text.h"
 #include "broker/api/status.h"
 #include "broker/rpc/report_payload.h"
 
 namespace kronika::broker::api {
 namespace {
-
-template <class T>
-T Parsed(std::string_view text) {
-  T out;
-  const Status read = FromText(text, out);
-  EXPECT_TRUE(read) << read.error().text;
-  return out;
-}
-
-template <class T>
-std::string WhyMalformed(std::string_view text) {
-  T out;
-  const Status read = FromText(text, out);
-  return read ? "" : read.error().text;
-}
-
-// Each sample whose name begins with `kind` is printed as it was, and survives a trip to a peer.
-template <class T>
-void ExpectSamplesUnchanged(std::string_view kind) {
-  int samples = 0;
-  for (const auto& file : std::filesystem::directory_iterator("tests/clients/admin_api/released")) {
-    const std::string name = file.path().filename();
-    if (!name.starts_with(kind) || !name.ends_with(".txt")) continue;
-    ++samples;
-    std::ostringstream text;
-    text << std::ifstream(file.path()).rdbuf();
-    const T report = Parsed<T>(text.str());
-    EXPECT_EQ(ToText(report), text.str()) << name;
-    const auto sent = ReadPayload<T>(AsBytes(WritePayload(report)), "malformed");
-    ASSERT_TRUE(sent) << name;
-    EXPECT_EQ(ToJson(*sent), ToJson(report)) << name;
-  }
-  EXPECT_GT(samples, 0) << kind;
-}
-
-TEST(AdminReports, ReleasedLinesAreReadAndPrintedWithoutChange) {
-  ExpectSamplesUnchanged<Addition>("addition");
-  ExpectSamplesUnchanged<BalancePlan>("balance");
-  ExpectSamplesUnchanged<Brokers>("brokers");
-  ExpectSamplesUnchanged<StopVerdict>("can-stop");
-  ExpectSamplesUnchanged<ReplicaCheck>("check");
-  ExpectSamplesUnchanged<Founding>("founding");
-  ExpectSamplesUnchanged<ClaimLosses>("losses");
-  ExpectSamplesUnchanged<StateSummary>("state");
-  ExpectSamplesUnchanged<Storage>("storage");
-}
-
-TEST(AdminReports, MalformedLinesAreRefusedWithTheReason) {
-  EXPECT_EQ(WhyMalformed<Brokers>(""), "is empty");
-  EXPECT_EQ(WhyMalformed<Accepted>("ok"), "ends within a line");
-  EXPECT_EQ(WhyMalformed<Storage>("cluster c 0\n"), "has no 'broker' line");
-  EXPECT_EQ(WhyMalformed<ReplicaCheck>("check 1\ndone 1 1\n"),
-            "has the unexpected line 'done 1 1'");
-  EXPECT_EQ(WhyMalformed<ReplicaCheck>("check 1\ndamaged 1 -1 t 0 5 x\n"),
-            "has the unexpected line 'damaged 1 -1 t 0 5 x'");
-  EXPECT_EQ(WhyMalformed<StopVerdict>("<html>\n"), "does not say whether the broker can stop");
-}
-
-TEST(AdminReports, AnEarlierPeersStorageMayHaveSpacesInItsPath) {
-  const std::string text = "file:///my bucket/a yes no 1 2 3 4 not yet\nstate 7 yes 5 0 ";
-  const auto storage = FromPeerText(BrokerId{7}, text);
-  ASSERT_TRUE(storage);
-  EXPECT_EQ(storage->location, "file:///my bucket/a");
-  EXPECT_EQ(storage->why_not, "not yet");
-  EXPECT_EQ(ToPeerText(*storage), text);
-}
 
 struct EarlierLoad {
   BrokerId broker;
@@ -161,32 +92,6 @@ TEST(AdminReports, EveryMemberOfTheStatusCanBeAskedForAlone) {
   };
   const BrokerStatus status;
   BrokerStatus::Members(check, status);
-}
-
-TEST(AdminReports, TheStorageJsonHasTheDocumentedNames) {
-  EXPECT_EQ(ToJson(Parsed<Storage>("cluster c 1\nmarked\norigin o 2 yes no not yet\nreleased p/\n"
-                                   "broker 1 - - - - - - - it \"hangs\"\nbroker 12 s3://b yes no 3 "
-                                   "4 5 6 \nstate 12 yes 7 -\n")),
-            R"({"cluster":"c","released_count":1,"marked":true,"brokers":[{"broker":1,)"
-            R"("location":null,"may_upload":null,"may_delete":null,"remote_bytes":null,)"
-            R"("pending_bytes":null,"upload_lag_ms":null,"errors":null,"why_not":"it \"hangs\"",)"
-            R"("uploads":null,"bucket_only_offsets":null,"lost_objects":null,"problem":null},)"
-            R"({"broker":12,"location":"s3://b","may_upload":true,"may_delete":false,)"
-            R"("remote_bytes":3,"pending_bytes":4,"upload_lag_ms":5,"errors":6,"why_not":null,)"
-            R"("uploads":true,"bucket_only_offsets":7,"lost_objects":null,"problem":null}],)"
-            R"("origins":[{"cluster":"o","folders":2,"claimed":true,"may_delete":false,)"
-            R"("why_not":"not yet"}],"released":["p/"]})");
-}
-
-TEST(AdminReports, TheBalanceJsonHasTheDocumentedNames) {
-  EXPECT_EQ(ToJson(Parsed<BalancePlan>(
-                "mode full\nmoving 1\nplanned 2\npinned 0\nbytes_left 9\nfuture x\n"
-                "broker 1 2 3 4 5 -\nmove - 0 1,2 3 9 rack moving\nobstacle no space\n")),
-            R"({"mode":"full","waits":null,"moving":1,"planned":2,"pinned":0,"bytes_left":9,)"
-            R"("seconds_left":null,"pinned_topic":null,"obstacles":["no space"],"brokers":[)"
-            R"({"broker":1,"replicas":2,"learners":3,"preferred_leaders":4,"bytes":5,)"
-            R"("disk_percent":null}],"moves":[{"topic":"-","partition":0,"from":[1,2],"to":[3],)"
-            R"("bytes":9,"reason":"rack","state":"moving"}]})");
 }
 
 TEST(AdminReports, JsonIsValidUtf8) {
