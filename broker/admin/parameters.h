@@ -64,7 +64,7 @@ class ParameterReader {
   Status status_;
 };
 
-// It leaves out the parameters that have their type's default value, as earlier releases expect.
+// It leaves out the parameters that have their type's default value.
 class ParameterWriter {
  public:
   explicit ParameterWriter(const RouteSpec& route) : path_(route.path) {}

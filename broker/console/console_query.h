@@ -1,5 +1,5 @@
 // ConsoleQuery: what the console asks a broker where Kafka's protocol has no request. It travels
-// through ConsoleRelay as a frame whose API key is -1, which earlier releases refuse.
+// through ConsoleRelay as a frame whose API key is -1.
 //
 // Pure; any thread. Little-endian; a text or a list begins with its length as u32.
 //   query    ff ff, kind u8, list of texts

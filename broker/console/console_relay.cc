@@ -21,7 +21,7 @@ bool Advertises(const std::vector<metadata::Listener>& listeners, const HostPort
 void RelayedRequest::Fields(PayloadWriter& out, const RelayedRequest& self) {
   out(self.caller.principal, self.caller.address, self.caller.super_user, self.listener,
       self.frame);
-  if (!self.caller.groups.empty()) out(self.caller.groups);  // from metadata version 17 on
+  if (!self.caller.groups.empty()) out(self.caller.groups);
 }
 
 void RelayedRequest::Fields(PayloadReader& in, RelayedRequest& self) {

@@ -141,11 +141,6 @@ void AdmitBroker(Handlers& handlers, const admin::ExchangeOf<admin::route::kAddB
 }
 
 admin::HttpError RefusalOfReplacement(const Error& error, bool is_own) {
-  if (error.code == ErrorCode::kUnsupported) {
-    return {409,
-            "the controller runs a release that does not check whether the broker to replace is "
-            "alive: upgrade every broker first"};
-  }
   admin::HttpError out = RefusalOf(error);
   if (is_own && out.status == 503) {
     out.text +=

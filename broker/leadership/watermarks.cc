@@ -80,24 +80,18 @@ void Watermarks::Ask(BrokerId leader, std::vector<PartitionId> partitions) {
     if (answer) Take(*asked, *answer);
   };
   if (leader == environment_.self) return AskShards(*asked, scope_.Guard(take));
-  auto take_or_fall_back = [this, leader, asked, take](const Offsets& answer) {
-    if (answer || answer.error().code != ErrorCode::kUnsupported) return take(answer);
-    rpc::HighWatermarks::Send(environment_.calls, leader, *asked, kPatience, scope_.Guard(take));
-  };
-  rpc::OffsetRanges::Send(environment_.calls, leader, *asked, kPatience,
-                          scope_.Guard(std::move(take_or_fall_back)));
+  rpc::OffsetRanges::Send(environment_.calls, leader, *asked, kPatience, scope_.Guard(take));
 }
 
 void Watermarks::Take(const std::vector<PartitionId>& partitions,
                       const std::vector<std::int64_t>& offsets) {
   const std::size_t count = partitions.size();
-  const bool has_starts = offsets.size() == 2 * count;
-  if (!has_starts && offsets.size() != count) return;
+  if (offsets.size() != 2 * count) return;
   for (std::size_t i = 0; i < count; ++i) {
     if (offsets[i] < 0) continue;
     known_[partitions[i]] = {.high_watermark = offsets[i],
                              .at = environment_.loop.Now(),
-                             .log_start = has_starts ? offsets[count + i] : 0};
+                             .log_start = offsets[count + i]};
   }
 }
 

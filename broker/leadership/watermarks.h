@@ -29,7 +29,7 @@ namespace kronika::broker {
 struct KnownWatermark {
   std::int64_t high_watermark = 0;
   Instant at;
-  std::int64_t log_start = 0;  // a leader of an earlier release does not report it
+  std::int64_t log_start = 0;
 };
 
 class Watermarks {

@@ -92,7 +92,7 @@ struct MirrorReport {
   std::string cluster = {};  // this cluster's id
   std::int64_t now_ms = 0;
   std::vector<MirrorLinkReport> links = {};  // sorted by name
-  metadata::SiteSwitch site_switch = {};     // earlier releases do not send it
+  metadata::SiteSwitch site_switch = {};
   static void Fields(auto& io, auto& self) {
     io(self.cluster, self.now_ms, self.links);
     if (io.HasMore()) io(self.site_switch);

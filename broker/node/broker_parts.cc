@@ -181,8 +181,7 @@ void Broker::MakeClusterParts() {
         controller_parts_->calls.Handle(kind, payload, std::move(done));
       },
       config_.self.broker, [this] { return ControllerId(); },
-      [this](BrokerId peer) { return groups_->peers().TakesCalls(peer); },
-      [this] { return Image()->format_version >= metadata::kVersionOfRights; }});
+      [this](BrokerId peer) { return groups_->peers().TakesCalls(peer); }});
   MakeLeaderParts();
   admin_ = std::make_unique<Admin>(Admin::Environment{seams_.loop, *controller_link_, *leadership_,
                                                       groups_->leader_states(), config_.self.broker,

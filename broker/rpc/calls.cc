@@ -46,7 +46,7 @@ static void Intents(auto& io, MaybeConst<op::DeleteTopics::Request> auto& reques
   }
 }
 
-// Programs before metadata version 5 know no intents, and refuse a call that has any.
+// The intents follow only if one of them is not kDelete.
 static void Fields(PayloadWriter& out, const op::DeleteTopics::Request& request) {
   Fields<metadata::DeleteRequest>(out, request);
   const auto is_plain = [](const auto& topic) {
@@ -205,7 +205,7 @@ static void Fields(PayloadReader& in, Nothing& /*nothing*/) {
 
 static void Fields(PayloadWriter& out, const ForCaller& call) {
   out(call.caller.principal, call.caller.address, call.caller.super_user, call.kind, call.payload);
-  if (!call.caller.groups.empty()) out(call.caller.groups);  // from metadata version 17 on
+  if (!call.caller.groups.empty()) out(call.caller.groups);
 }
 static void Fields(PayloadReader& in, ForCaller& call) {
   std::uint8_t super_user = 0;

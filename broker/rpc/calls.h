@@ -37,9 +37,9 @@ enum class CallKind : std::uint32_t {
   kAddBroker = 23,
   kChangeState = 24,
   kDescribeQuorum = 26,
-  kForCaller = 27,       // from metadata version 3 on: ForCaller → the response to the call inside
-  kChangeAccess = 28,    // from metadata version 3 on
-  kConfirmedIndex = 29,  // the same
+  kForCaller = 27,  // ForCaller → the response to the call inside
+  kChangeAccess = 28,
+  kConfirmedIndex = 29,
   // From this number on, an operation's declaration alone names its kind.
   kFirstProtobufOperation = 100,
 };

@@ -33,8 +33,7 @@ void ControllerLink::Try(const std::shared_ptr<Question>& question) {
   });
   CallKind kind = question->call.spec.kind;
   Slice payload = question->call.payload;
-  // Decided at each attempt: the metadata version may have risen since the last one.
-  if (question->call.caller && environment_.names_callers()) {
+  if (question->call.caller) {
     payload = Slice::CopyOf(EncodePayload(ForCaller{*question->call.caller, kind, payload}));
     kind = CallKind::kForCaller;
   }

@@ -28,8 +28,6 @@ class ControllerLink {
     std::function<BrokerId()> controller;
     // Whether a call to that broker leaves now. Its streams come up one by one.
     std::function<bool(BrokerId)> connected;
-    // Whether every broker understands CallKind::kForCaller.
-    std::function<bool()> names_callers = [] { return false; };
   };
 
   explicit ControllerLink(Environment environment) : environment_(std::move(environment)) {}

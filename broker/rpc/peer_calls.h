@@ -46,10 +46,10 @@ using Testify = PeerCall<21, BrokerId, Testimony>;
 using Introduce = PeerCall<22, Slice, Slice>;
 // The groups led there that keep a quorum without these brokers.
 using LedWithout = PeerCall<25, std::vector<BrokerId>, std::vector<GroupId>>;
-// From metadata version 3: a service's Kafka request → the response's frame.
+// A service's Kafka request → the response's frame.
 using Relay = PeerCall<40, RelayedRequest, Slice>;
 
-// From metadata version 4; coordinator/transaction/peer_payloads.h has the responses.
+// coordinator/transaction/peer_payloads.h has the responses.
 using ConfirmTransactions = PeerCall<41, ConfirmPayload, Slice>;
 using WriteMarkers = PeerCall<42, MarkersPayload, Slice>;
 
@@ -60,7 +60,7 @@ using Check = PeerCall<45, CheckQuestion, CheckReport>;
 using ConfirmVoter = PeerCall<46, GroupId, Nothing>;
 using DigestState = PeerCall<72, StateDigestRequest, StateDigest>;
 
-// From metadata version 11; coordinator/share/share_payloads.h has the responses.
+// coordinator/share/share_payloads.h has the responses.
 using OpenShare = PeerCall<50, ShareQuestion, Slice>;
 using ChangeShares = PeerCall<51, ShareQuestion, Slice>;
 using DescribeShares = PeerCall<52, ShareQuestion, Slice>;
@@ -76,11 +76,11 @@ using ClockDoubt = PeerCall<70, Nothing, ClockDoubtResponse>;
 // A follower sends its leader a CatalogOffer (tiering/catalog_repair.h).
 using OfferCatalog = PeerCall<71, Slice, Nothing>;
 
-// From metadata version 14: a link's name, or nothing → MirrorShare (mirror/report_gatherer.cc).
+// A link's name, or nothing → MirrorShare (mirror/report_gatherer.cc).
 using ReportMirrors = PeerCall<80, Slice, Slice>;
 // A caller and its PromotionRequest, to the controller's broker → PromotionResponse.
 using PromoteMirror = PeerCall<81, Slice, Slice>;
-// From metadata version 17: nothing → the metadata::SiteSwitch that the broker has applied.
+// Nothing → the metadata::SiteSwitch that the broker has applied.
 using ReportSwitch = PeerCall<82, Slice, Slice>;
 // As HighWatermarks, whose response is followed by the log start offsets in the same order.
 using OffsetRanges = PeerCall<92, std::vector<PartitionId>, std::vector<std::int64_t>>;

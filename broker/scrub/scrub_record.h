@@ -1,7 +1,7 @@
 // ScrubRecord: what the scrubber has to know after a restart: how far its passes are, and which
 // replicas it found to be damaged or to differ.
 //
-// In the store under `scrub` (docs/internals/formats.md), from metadata version 7 on. Nothing else
+// In the store under `scrub` (docs/internals/formats.md). Nothing else
 // depends on it: without it the passes begin anew.
 #pragma once
 

@@ -89,8 +89,6 @@ void ScrubService::AskAllBrokers(const CheckQuestion& question,
     std::size_t awaited = 1;
     std::move_only_function<void(Reports)> done;
     void Take(BrokerId broker, Result<CheckReport> report) {
-      if (!report && report.error().code == ErrorCode::kUnsupported)
-        report.error().text = "the broker runs an earlier release; upgrade it";
       reports.emplace(broker, std::move(report));
       if (--awaited == 0) done(std::move(reports));
     }

@@ -17,7 +17,7 @@ struct ShareQuestion {
   static constexpr std::size_t kTargetsMax = 512;  // bounds the turn of whoever answers
   std::string group;
   std::vector<ShareTarget> targets = {};
-  // From metadata version 13: one more byte. The answer then ends with the parts that are known,
+  // One more byte. The answer then ends with the parts that are known,
   // each after the number of its target.
   bool with_lag_parts = false;
 

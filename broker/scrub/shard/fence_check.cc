@@ -34,8 +34,7 @@ void FenceCheck::Start(GroupId group, const Peers& peers, std::function<void(boo
   const auto tally = std::make_shared<Tally>(Tally{peers.in_sync.size(), 0, std::move(done)});
   auto count = [&loop = loop_, weak = std::weak_ptr(checking_), group, tally,
                 voters = peers.voters](const Result<Nothing>& answer) {
-    // A broker of an earlier release does not know the call; the ISR has to do for it.
-    if (answer || answer.error().code == ErrorCode::kUnsupported) ++tally->confirmed;
+    if (answer) ++tally->confirmed;
     if (--tally->unanswered > 0 || weak.expired()) return;
     tally->done(2 * tally->confirmed > voters);
     loop.Post([weak, group] {

@@ -52,10 +52,7 @@ void ReplicaComparison::Take(BrokerId from, Result<DigestAnswer> answer) {
   const Error& error = answer.error();
   own_is_gone_ = own_is_gone_ || (own && error.code != ErrorCode::kCorruption);
   if (own) own_.segment_end = -1;
-  const bool earlier = error.code == ErrorCode::kUnsupported;
-  outcome_.not_compared =
-      fmt::format("broker {}: {}", from.value,
-                  earlier ? "the broker runs an earlier release; upgrade it" : error.Describe());
+  outcome_.not_compared = fmt::format("broker {}: {}", from.value, error.Describe());
 }
 
 ReplicaComparison::Verdict ReplicaComparison::Judge() const {

@@ -77,9 +77,7 @@ void ScrubPass::CompareState(GroupId group, BrokerId peer, ReplicaComparison::Ou
     return EndReplica(group, peer, std::move(outcome));
   auto compared = [this, group, peer, outcome,
                    start = log->start_offset()](Result<bool> equal) mutable {
-    // A broker of an earlier release compares only the records.
-    if (!equal && equal.error().code != ErrorCode::kUnsupported)
-      outcome.not_compared = "share state and catalog: " + equal.error().Describe();
+    if (!equal) outcome.not_compared = "share state and catalog: " + equal.error().Describe();
     outcome.state_differs = !equal.value_or(true);
     if (outcome.state_differs) outcome.differs_from = start;
     EndReplica(group, peer, std::move(outcome));

@@ -109,15 +109,8 @@ wal::RepairSources SegmentRepairs::SourcesOf(GroupId group, BrokerId peer) {
     if (!partition || peer == kNoBroker)
       return done(Fail(ErrorCode::kUnavailable, "no other replica is available to repair from"));
     damaged_.at(group).finding.peer = peer;
-    // For a peer that cannot answer, a new copy is worth its price only once a reader is stuck.
-    const bool waits = damaged_.at(group).found_by == FoundBy::kScrubber;
     rpc::FetchRange::Send(environment_.calls, peer, {*partition, range}, kFetchPatience,
-                          [done = std::move(done), waits](Result<RangeAnswer> answer) mutable {
-                            if (!answer && answer.error().code == ErrorCode::kUnsupported && waits)
-                              return done(Fail(ErrorCode::kUnavailable,
-                                               "the peer runs an earlier release; upgrade it"));
-                            done(std::move(answer));
-                          });
+                          std::move(done));
   };
   auto make_durable = [this, owner = scope_.watch(), group](Done<void> done) {
     ReplicaLog* replica = !owner.ended() ? environment_.FindOpen(group) : nullptr;

@@ -9,11 +9,9 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "client/admin/access.h"
 #include "client/admin/features.h"
 #include "client/net/clock.h"
 #include "cmd/cli/client_arguments.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::cmd {
 namespace {
@@ -50,22 +48,6 @@ void WaitUntilAllRun(client::Cluster& cluster, std::int16_t version) {
              stderr);
 }
 
-// Until now such an ACL has matched nobody.
-void WarnOfGroupAcls(client::Cluster& cluster) {
-  const auto acls = client::DescribeAcls(cluster, {});
-  if (!acls) {
-    if (!client::IsDenied(acls)) return;
-    return PrintMessage(
-        "warning: you may not list the ACLs; the brokers' audit log will name those for "
-        "Group:NAME, which begin to apply with this upgrade");
-  }
-  for (const metadata::Acl& acl : *acls) {
-    if (!acl.principal.starts_with(metadata::kGroupPrefix)) continue;
-    PrintMessage("warning: after the upgrade, this ACL applies as soon as its group has members: " +
-                 Describe(acl));
-  }
-}
-
 void PrintVersions(Format format, std::int16_t runs, std::int16_t newest, std::string_view text) {
   if (ForPeople(format)) return PrintLine(text);
   kafka::JsonText json;
@@ -97,9 +79,6 @@ int UpgradeCluster(const Arguments& arguments, client::Cluster& cluster, Format 
     return kExitOk;
   }
   const bool dry_run = arguments.Has("--dry-run");
-  if (std::cmp_less(runs, metadata::kVersionOfUserGroups) &&
-      std::cmp_greater_equal(newest, metadata::kVersionOfUserGroups))
-    WarnOfGroupAcls(cluster);
   const Status raised = client::RaiseMetadataVersion(cluster, best->broker, newest, dry_run);
   if (!raised) return OperationError(raised.error());
   const std::string change = fmt::format("metadata version {} ", runs);

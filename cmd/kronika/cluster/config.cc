@@ -24,7 +24,6 @@
 #include "config/check.h"
 #include "config/memory_budget.h"
 #include "metadata/identity/identity_file.h"
-#include "metadata/image/format_version.h"
 #include "wal/rocks_kv.h"
 
 namespace kronika::cmd {
@@ -108,9 +107,8 @@ void SuggestShards(const config::Options& options, const std::string& file) {
   PrintMessage(
       fmt::format("note: this broker has no shards, so one thread serves all its partitions. To "
                   "use more cores, put `{}{}` into the node configuration file and restart the "
-                  "broker; the cluster needs metadata version {} or later",
-                  config::IsPropertiesFile(file) ? "kronika.shards=" : "shards: ", shards,
-                  metadata::kVersionOfShards));
+                  "broker",
+                  config::IsPropertiesFile(file) ? "kronika.shards=" : "shards: ", shards));
 }
 
 // A broker starts without an offline directory, so that is only a warning.

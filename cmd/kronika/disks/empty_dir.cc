@@ -12,7 +12,6 @@
 
 #include "base/plural.h"
 #include "client/admin/configs.h"
-#include "client/admin/features.h"
 #include "client/admin/topic_changes.h"
 #include "cmd/cli/client_arguments.h"
 #include "cmd/cli/interrupt.h"
@@ -21,7 +20,6 @@
 #include "cmd/kronika/disks/dir_commands.h"
 #include "cmd/kronika/disks/emptying_plan.h"
 #include "metadata/configs/live_configs.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::cmd {
 namespace {
@@ -37,8 +35,6 @@ constexpr Milliseconds kEmptyingSilenceMax{120'000};
 // A move that is refused or given up so often needs the operator.
 constexpr int kDirMoveAttemptsMax = 5;
 constexpr std::string_view kDirRateOption = "--throttle-bytes";
-constexpr std::string_view kDirMovesNeedUpgrade =
-    "moves between directories need metadata version 17; run `kronika cluster upgrade`";
 
 // The directory that is emptied, and the configs of its broker.
 struct DirSource {
@@ -96,18 +92,8 @@ Status RequireAllListed(const DirSource& source, const DataDirs& dirs) {
   return {};
 }
 
-// Before the cordon, which an earlier version applies to the whole broker.
-Status RequireVersionOfDirMoves(client::Cluster& cluster, std::int32_t broker) {
-  KRONIKA_ASSIGN(const auto versions, client::DescribeVersions(cluster));
-  const auto own = std::ranges::find(versions, broker, &client::BrokerVersion::broker);
-  if (own == versions.end() || std::cmp_greater_equal(own->runs, metadata::kVersionOfDataDirs))
-    return {};
-  return Fail(ErrorCode::kUnsupported, std::string(kDirMovesNeedUpgrade));
-}
-
 Error DirRefusalError(const client::PartitionName& partition, kafka::KafkaError error) {
   std::string_view detail;
-  if (error == kafka::KafkaError::kUnsupportedVersion) detail = kDirMovesNeedUpgrade;
   if (error == kafka::KafkaError::kKafkaStorageError)
     detail = "the target directory lacks room or is offline; see `kronika broker dirs`";
   return client::FromKafka(error, fmt::format("{}-{}", partition.first, partition.second), detail);
@@ -401,8 +387,6 @@ int EmptyDir(const Arguments& arguments, client::Cluster& cluster, Format format
     const Status done = CancelEmptying(format, source, *dirs, **dir, arguments.Has("--dry-run"));
     return done ? kExitOk : OperationError(done.error());
   }
-  if (const Status allowed = RequireVersionOfDirMoves(cluster, broker); !allowed)
-    return OperationError(allowed.error());
   const auto plan = PlanEmptying(*dirs, **dir);
   if (!plan) return OperationError(plan.error());
   if (!arguments.Has("--dry-run")) return RunEmptying(arguments, format, source, *dirs, *rate);

@@ -171,8 +171,8 @@ Result<int> DeleteLink(const Invocation& call) {
   KRONIKA_ASSIGN(const auto report, call.admin.Report(call.name));
   if (report.links.empty()) return PrintLinkChange(call, false, "does not exist");
   if (!call.arguments.Has("--force")) {
-    KRONIKA_ASSIGN(const auto site, call.admin.InspectIfKnown(mirror::inspect::SiteRequest{}));
-    if (site && std::ranges::contains(site->switched_links, call.name))
+    KRONIKA_ASSIGN(const auto site, call.admin.Inspect(mirror::inspect::SiteRequest{}));
+    if (std::ranges::contains(site.switched_links, call.name))
       return Fail(ErrorCode::kInvalidArgument,
                   "an interrupted switch still has to reverse this link; repeat `kronika mirror "
                   "switch`, or add --force if the old source is lost");

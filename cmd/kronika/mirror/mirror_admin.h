@@ -49,14 +49,6 @@ class MirrorAdmin {
     return Decode<typename Request::Response>(
         SendInspection({step, broker::WritePayload(request)}));
   }
-  // For a route that earlier releases lack. Empty: this broker does.
-  template <class Request>
-  Result<std::optional<typename Request::Response>> InspectIfKnown(const Request& request) const {
-    auto response = Inspect(request);
-    if (response) return std::optional(std::move(*response));
-    if (response.error().code == ErrorCode::kUnsupported) return std::nullopt;
-    return std::unexpected(std::move(response).error());
-  }
 
  private:
   template <class Response>

@@ -45,31 +45,18 @@ Result<SwitchTraces> ReadSwitchTraces(const MirrorAdmin& cluster,
     left = left.subspan(asked.size());
     const mirror::inspect::MarkersRequest request{{asked.begin(), asked.end()},
                                                   std::exchange(link, std::nullopt)};
-    KRONIKA_ASSIGN(const auto found, cluster.InspectIfKnown(request));
-    if (!found) break;
-    for (const auto& each : found->ranges) out.markers[{each.topic, each.partition}] = each;
-    for (const auto& each : found->switches) out.switched_at_ms[each.topic] = each.at_ms;
-    out.now_ms = found->now_ms;
+    KRONIKA_ASSIGN(const auto found, cluster.Inspect(request));
+    for (const auto& each : found.ranges) out.markers[{each.topic, each.partition}] = each;
+    for (const auto& each : found.switches) out.switched_at_ms[each.topic] = each.at_ms;
+    out.now_ms = found.now_ms;
   } while (!left.empty());
   return out;
 }
 
 Result<Remainder> CompareForReversal(const MirrorAdmin& old, const ReversalPlan& plan) {
-  KRONIKA_ASSIGN(auto compared, old.InspectIfKnown(mirror::inspect::CompareRequest{
-                                    .link = plan.link, .reverses = true}));
-  KRONIKA_ASSIGN(const auto adopts,
-                 old.InspectIfKnown(mirror::inspect::AdoptRequest{.dry_run = true}));
-  Remainder out;
-  if (compared) {
-    out = {KeepRemaining(plan, std::move(compared->differences)), std::move(compared->problems)};
-  } else {
-    out.notes.emplace_back("the old source's release cannot compare the clusters");
-  }
-  if (!adopts.value_or(false) && (plan.link.copies_acls() || plan.link.copies_quotas)) {
-    out.notes.emplace_back(
-        "the old source is below metadata version 17, so the link will not remove or change the "
-        "ACLs and quotas that it has now");
-  }
+  KRONIKA_ASSIGN(auto compared,
+                 old.Inspect(mirror::inspect::CompareRequest{.link = plan.link, .reverses = true}));
+  Remainder out{KeepRemaining(plan, std::move(compared.differences)), std::move(compared.problems)};
   for (const auto& lines : {DescribeDifferences(out.differences, mirror::control::Effect::kBlocks),
                             DescribeDifferences(out.differences, mirror::control::Effect::kLoses),
                             DescribeDifferences(out.differences, mirror::control::Effect::kPending),
@@ -158,8 +145,7 @@ Status CarryOutReversal(const MirrorAdmin& old, const ReversalPlan& plan) {
   }
   if (!records.empty()) KRONIKA_TRY(old.Change(records));
   for (const auto& keep : plan.kept) KRONIKA_TRY(old.Inspect(keep));
-  KRONIKA_TRY(
-      old.InspectIfKnown(mirror::inspect::AdoptRequest{.link = link, .removes_revoked = true}));
+  KRONIKA_TRY(old.Inspect(mirror::inspect::AdoptRequest{.link = link, .removes_revoked = true}));
   return old.Change({metadata::MirrorLinkPaused{.link = link, .paused = false}});
 }
 

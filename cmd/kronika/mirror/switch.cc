@@ -146,8 +146,9 @@ class PlannedSwitch {
 
   // Changes nothing. Obstacles that may pass are waited for, unless the applications wait too.
   Status Check() {
-    KRONIKA_ASSIGN(target_, ReadSite(call_.admin, "standby"));
-    KRONIKA_ASSIGN(const auto source, ReadSite(old_.admin, "source", call_.dry_run));
+    KRONIKA_ASSIGN(target_, call_.admin.Inspect(mirror::inspect::SiteRequest{}));
+    KRONIKA_ASSIGN(const auto source,
+                   old_.admin.Inspect(mirror::inspect::SiteRequest{call_.dry_run}));
     const client::Moment deadline = client::Now() + call_.admin.wait();
     for (WaitNotice notice;; client::Pause(kObstaclePoll)) {
       KRONIKA_ASSIGN(link_, call_.admin.Link(call_.name));

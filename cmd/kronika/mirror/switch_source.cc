@@ -8,7 +8,6 @@
 
 #include "base/text/name_list.h"
 #include "cmd/cli/terminal/wait_notice.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::cmd::mirrors {
 namespace {
@@ -23,17 +22,6 @@ constexpr client::Milliseconds kSwitchPoll{50};
 std::unexpected<Error> WithAdvice(Error error, std::string_view advice) {
   error.text += fmt::format("; {}", advice);
   return std::unexpected(std::move(error));
-}
-
-Result<Site> ReadSite(const MirrorAdmin& cluster, std::string_view role, bool lists_transactions) {
-  KRONIKA_ASSIGN(auto site,
-                 cluster.InspectIfKnown(mirror::inspect::SiteRequest{lists_transactions}));
-  if (site && site->metadata_version >= metadata::kVersionOfSiteSwitches) return std::move(*site);
-  return Fail(
-      ErrorCode::kUnsupported,
-      fmt::format("a switch needs metadata version {} in the {}; upgrade its brokers and run "
-                  "`kronika cluster upgrade`, or use `promote` and `reverse`",
-                  metadata::kVersionOfSiteSwitches, role));
 }
 
 Result<bool> AllowAttempt(const MirrorAdmin& target, const Uuid& link, std::uint64_t attempt) {
@@ -53,7 +41,7 @@ Status SwitchSource::Enter(SwitchPhase phase) {
 Result<Site> SwitchSource::AwaitBrokers(bool lists_transactions) {
   const client::Moment deadline = client::Now() + source_.wait();
   for (WaitNotice notice;; client::Pause(kSwitchPoll)) {
-    KRONIKA_ASSIGN(auto site, ReadSite(source_, "source", lists_transactions));
+    KRONIKA_ASSIGN(auto site, source_.Inspect(mirror::inspect::SiteRequest{lists_transactions}));
     // The broker that answers has applied our change before it confirmed it.
     if (site.site_switch != known_)
       return Fail(ErrorCode::kBusy, "another command has changed the state of the switch");

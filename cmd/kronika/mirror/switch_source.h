@@ -14,10 +14,6 @@ namespace kronika::cmd::mirrors {
 
 std::unexpected<Error> WithAdvice(Error error, std::string_view advice);
 
-// kUnsupported: the cluster's release or metadata version has no switches.
-Result<mirror::inspect::Site> ReadSite(const MirrorAdmin& cluster, std::string_view role,
-                                       bool lists_transactions = false);
-
 // Lets only `attempt` promote the target's link, or none if it is 0. False: the link has ended.
 Result<bool> AllowAttempt(const MirrorAdmin& target, const Uuid& link, std::uint64_t attempt);
 

@@ -70,9 +70,8 @@ Result<OtherFindings> CompareOthers(const Invocation& call, const metadata::Mirr
   using mirror::control::Effect;
   const inspect::CompareRequest request{
       .link = link, .topics = call.arguments.List("--topic"), .reads_producers = true};
-  KRONIKA_ASSIGN(auto response, call.admin.InspectIfKnown(request));
-  if (!response) return OtherFindings{.notes = {"this broker's release compares only records"}};
-  OtherFindings out{.differences = response->differences, .notes = std::move(response->problems)};
+  KRONIKA_ASSIGN(auto response, call.admin.Inspect(request));
+  OtherFindings out{.differences = response.differences, .notes = std::move(response.problems)};
   // A new topic takes a moment to appear, like a new record.
   mirror::control::Differences new_topics;
   mirror::control::Differences erased;

@@ -131,10 +131,9 @@ Result<bool> CheckClaimLosses(const AdminAccess& admin, const std::string& clust
   if (error.code == ErrorCode::kInvalidArgument || error.code == ErrorCode::kDenied ||
       IsBadReport(preview))
     return std::unexpected(error);
-  const bool earlier = error.code == ErrorCode::kUnsupported;
   PrintMessage("warning: the records that the claim would hide cannot be counted: " +
-               (earlier ? "the broker runs an earlier release" : error.Describe()));
-  if (earlier || accepts_loss) return false;
+               error.Describe());
+  if (accepts_loss) return false;
   return Fail(error.code, "nothing was claimed: try again, or specify --accept-loss");
 }
 

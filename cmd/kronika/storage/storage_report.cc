@@ -15,7 +15,7 @@ namespace {
 void JudgeBrokerStorage(ShownStorage& out) {
   std::set<std::string> locations;
   for (api::BrokerStorage& each : out.brokers) {
-    // It is silent, or of an earlier release.
+    // It is silent.
     if (!each.uploads.has_value()) {
       each.uploads = each.may_upload;
       if (!each.may_upload.value_or(false)) each.problem = each.why_not;

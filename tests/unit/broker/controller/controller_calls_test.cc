@@ -278,12 +278,11 @@ class DeclaredOperationTest : public EnforcingControllerTest {
 
   int sent_ = 0;
   bool lose_answer_ = false;
-  bool names_callers_ = true;
   raft::Calls peers_{loop_, 1, std::bind_front(&DeclaredOperationTest::Deliver, this)};
   raft::LeaderStates leaders_;
   Leadership view_{leaders_, [this] { return machine_->image(); }, nullptr};
   ControllerLink link_{{loop_, peers_, nullptr, BrokerId{2}, [] { return kSelf.broker; },
-                        [](BrokerId) { return true; }, [this] { return names_callers_; }}};
+                        [](BrokerId) { return true; }}};
   Admin admin_{{loop_, link_, view_, leaders_, BrokerId{2}, nullptr}};
 };
 
@@ -340,8 +339,6 @@ TEST_F(DeclaredOperationTest, AControllerThatDoesNotKnowItSaysSo) {
   EXPECT_EQ(
       inside.text,
       "the controller does not support this request; check that all brokers run the same release");
-  names_callers_ = false;
-  EXPECT_EQ(SetAs(alice_, "t").error().text, "unsupported inter-broker request type 999");
 }
 
 }  // namespace

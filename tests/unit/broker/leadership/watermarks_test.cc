@@ -43,7 +43,8 @@ class WatermarksTest : public testing::Test {
     out.resize(std::min(out.size(), limit));
     return out;
   }
-  void Answer(std::size_t asked, const std::vector<std::int64_t>& watermarks) {
+  void Answer(std::size_t asked, std::vector<std::int64_t> watermarks) {
+    watermarks.resize(2 * watermarks.size(), 4);  // the log starts
     calls_.OnAnswer(asked_[asked].to,
                     {asked_[asked].call.correlation, Slice::CopyOf(EncodePayload(watermarks))});
   }
@@ -90,29 +91,14 @@ TEST_F(WatermarksTest, EachLeaderIsAskedOnceForAllItsPartitions) {
   Answer(1, {11});
   EXPECT_EQ(Known(0), 10);
   EXPECT_EQ(Known(1), 11);
-  EXPECT_EQ(Known(2), 12);
+  ASSERT_EQ(Known(2), 12);
+  EXPECT_EQ(watermarks_.Find({topic_, 2})->log_start, 4);
   EXPECT_EQ(Known(3), 33) << "nobody is asked for what is led here";
   EXPECT_EQ(Known(4), -1) << "nobody leads it";
   scheduler_.RunFor(seconds(9));
   EXPECT_EQ(asked_.size(), 2u);
   scheduler_.RunFor(seconds(1));
   EXPECT_EQ(asked_.size(), 4u);
-}
-
-TEST_F(WatermarksTest, ALeaderOfAnEarlierReleaseReportsNoLogStart) {
-  world_.leaders = {{0, kSecond}, {1, kThird}};
-  Want({0, 1});
-  scheduler_.RunFor(seconds(10));
-  ASSERT_EQ(asked_.size(), 2u);
-  Answer(0, {10, 4});
-  ASSERT_EQ(Known(0), 10);
-  EXPECT_EQ(watermarks_.Find({topic_, 0})->log_start, 4);
-  calls_.OnAnswer(kThird, {asked_[1].call.correlation, Fail(ErrorCode::kUnsupported, "unknown")});
-  ASSERT_EQ(asked_.size(), 3u);
-  EXPECT_EQ(asked_[2].call.kind, static_cast<std::uint32_t>(rpc::HighWatermarks::kKind));
-  Answer(2, {11});
-  ASSERT_EQ(Known(1), 11);
-  EXPECT_EQ(watermarks_.Find({topic_, 1})->log_start, 0);
 }
 
 TEST_F(WatermarksTest, WhatIsKnownGrowsOldUntilALeaderAnswers) {

@@ -37,7 +37,6 @@ class ControllerLinkTest : public testing::Test {
   SimScheduler scheduler_{rng_};
   SimLoop loop_{scheduler_};
   BrokerId controller_ = kOld;
-  bool names_callers_ = false;
   std::vector<Asked> asked_;
   std::vector<Result<Slice>> answers_;
   raft::Calls calls_{loop_, 1, [this](BrokerId to, std::optional<raft::Call> call, auto) {
@@ -45,20 +44,15 @@ class ControllerLinkTest : public testing::Test {
                        return true;
                      }};
   ControllerLink link_{{loop_, calls_, [](CallKind, const Slice&, Done<Slice>) {}, kSelf,
-                        [this] { return controller_; }, [](BrokerId) { return true; },
-                        [this] { return names_callers_; }}};
+                        [this] { return controller_; }, [](BrokerId) { return true; }}};
 };
 
-TEST_F(ControllerLinkTest, TheCallerIsNamedOnceAllBrokersUnderstandThat) {
+TEST_F(ControllerLinkTest, TheCallerIsNamed) {
   const metadata::Caller alice{"User:alice", "::1"};
   link_.Send({op::CreateTopics::kSpec, Slice::CopyOf("question"), loop_.Now() + seconds(10), alice},
              [](Result<Slice>) {});
   ASSERT_EQ(asked_.size(), 1u);
-  EXPECT_EQ(asked_[0].call.payload.text(), "question");
-  names_callers_ = true;
-  Answer(0, Fail(ErrorCode::kNotLeader, "behind"));
-  ASSERT_TRUE(scheduler_.RunUntilTrue([this] { return asked_.size() == 2; }, seconds(1)));
-  EXPECT_EQ(DecodePayload<ForCaller>(asked_[1].call.payload.bytes()).value().caller, alice);
+  EXPECT_EQ(DecodePayload<ForCaller>(asked_[0].call.payload.bytes()).value().caller, alice);
 }
 
 TEST_F(ControllerLinkTest, AQuestionToOneThatHangsGoesToItsSuccessor) {

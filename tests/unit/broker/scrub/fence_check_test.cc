@@ -31,7 +31,7 @@ class FenceCheckTest : public testing::Test {
     }
   }
 
-  void Upgrade(std::initializer_list<int> ids) {
+  void StartChecksOn(std::initializer_list<int> ids) {
     for (const int id : ids) {
       const auto& [main, shard] = mailboxes[id] =
           Mailbox::Connect(loop, loop, [id] { return std::chrono::milliseconds(id); });
@@ -72,30 +72,30 @@ class FenceCheckTest : public testing::Test {
 };
 
 TEST_F(FenceCheckTest, AFencedPeerThatTheIsrStillNamesDoesNotCount) {
-  Upgrade({1, 2, 3});
+  StartChecksOn({1, 2, 3});
   EXPECT_EQ(FencedAfterChecks({1}), std::set{1});
   EXPECT_EQ(FencedAfterChecks({2}), std::set{1});
 }
 
 TEST_F(FenceCheckTest, TwoReplicasDoNotRelyOnEachOther) {
-  Upgrade({1, 2, 3});
+  StartChecksOn({1, 2, 3});
   EXPECT_TRUE(FencedAfterChecks({1, 2}).empty());
   EXPECT_EQ(FencedAfterChecks({2}), std::set{2});
 }
 
 TEST_F(FenceCheckTest, ASilentPeerDoesNotCount) {
-  Upgrade({1, 2, 3});
+  StartChecksOn({1, 2, 3});
   silent = {3};
   EXPECT_TRUE(FencedAfterChecks({1}).empty());
 }
 
-TEST_F(FenceCheckTest, PeersOfAnEarlierReleaseCountByTheIsr) {
-  Upgrade({1});
-  EXPECT_EQ(FencedAfterChecks({1}), std::set{1});
+TEST_F(FenceCheckTest, APeerThatDoesNotServeTheCallDoesNotCount) {
+  StartChecksOn({1, 2});
+  EXPECT_TRUE(FencedAfterChecks({1}).empty());
 }
 
 TEST_F(FenceCheckTest, TheOnlyReplicaIsNotFenced) {
-  Upgrade({1});
+  StartChecksOn({1});
   std::optional<bool> answer;
   checks.at(1).Start(kChecked, {{}, 1}, [&](bool may_fence) { answer = may_fence; });
   EXPECT_EQ(answer, false);
