@@ -27,15 +27,16 @@ CheckResponse CompareWithExisting(metadata::MirrorLink wanted,
   wanted.state = link.state;
   wanted.ended_topics = link.ended_topics;
   if (wanted.source_cluster.empty()) wanted.source_cluster = link.source_cluster;
-  // A script from before links had scopes repeats its command without --all-acls.
-  if (wanted.narrows_acls() && link.copies_acls()) {
-    if (!link.narrows_acls())
-      out.notes.emplace_back("the link keeps its scope: it copies all ACLs, as with --all-acls");
-    wanted.acls = link.acls;
-  }
+  // A reversal's narrowed scope has no flag of its own.
+  if (wanted.narrows_acls() && link.narrows_acls()) wanted.acls = link.acls;
   if (link.state == metadata::LinkState::kEnded) {
     out.refusals.push_back(fmt::format(
         "link {0} has ended; choose another name, or run `kronika mirror delete {0}`", link.name));
+  } else if (wanted.narrows_acls() && link.acls == metadata::AclScope::kAll) {
+    out.refusals.push_back(fmt::format(
+        "link {} already exists and copies all ACLs, which cannot be changed; add --all-acls, or "
+        "choose another name",
+        link.name));
   } else if (wanted != link) {
     out.refusals.push_back(fmt::format(
         "link {} already exists with other settings, which cannot be changed; choose another name",
