@@ -43,11 +43,9 @@ constexpr std::string_view kBehind =
     "this broker's users and ACLs may be out of date, so it accepts only client certificates of "
     "`super_users`; its log shows what the broker is waiting for";
 constexpr std::string_view kWrong = "authentication failed: the user name or the password is wrong";
-constexpr std::string_view kTooManyLogins =
-    "too many authentication requests are pending; retry later";
 
 HttpAnswer Refusal(int status, std::string_view text) {
-  HttpAnswer out{.status = status, .body = std::string(text) + "\n"};
+  HttpAnswer out = ErrorAnswer(status, text);
   if (status == 401)
     out.headers = {{"WWW-Authenticate", R"(Basic realm="Kronika", charset="UTF-8")"}};
   return out;
@@ -301,13 +299,16 @@ HttpAnswer Guard::CheckRight(HttpRequest request, const std::string& principal) 
 
 HttpAnswer Guard::Pass(HttpRequest request, std::string_view principal) const {
   request.caller = CallerOf(request, principal);
-  const auto image = environment_.known().image;
-  request.may_describe = principal == metadata::kAnonymous
-                             ? !DemandsLogin(request, Need::kDescribe)
-                             : Mode() != RightsMode::kEnforce || request.caller.super_user ||
-                                   (image && HasRight(*image, request.caller, Operation::kDescribe,
-                                                      metadata::kClusterResource));
+  request.conceals_reason = NeedFor(request) == Need::kNothing && !MayDescribe(request);
   return environment_.admitted(request);
+}
+
+bool Guard::MayDescribe(const HttpRequest& request) const {
+  const metadata::Caller& caller = request.caller;
+  if (caller.principal == metadata::kAnonymous) return !DemandsLogin(request, Need::kDescribe);
+  const auto image = environment_.known().image;
+  return Mode() != RightsMode::kEnforce || caller.super_user ||
+         (image && HasRight(*image, caller, Operation::kDescribe, metadata::kClusterResource));
 }
 
 bool Guard::KnowsEnoughFor(const HttpRequest& request) const {

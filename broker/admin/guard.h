@@ -113,6 +113,7 @@ class Guard {
   HttpAnswer CheckRight(HttpRequest request, const std::string& principal);
   HttpAnswer Pass(HttpRequest request, std::string_view principal) const;
 
+  bool MayDescribe(const HttpRequest& request) const;
   bool KnowsEnoughFor(const HttpRequest& request) const;
   bool DemandsLogin(const HttpRequest& request, Need need) const;
   bool TakesPasswords(const HttpRequest& request) const;

@@ -18,6 +18,10 @@ std::optional<std::string_view> HttpRequest::Header(std::string_view name) const
   return std::nullopt;
 }
 
+HttpAnswer ErrorAnswer(int status, std::string_view text) {
+  return {.status = status, .body = std::string(text) + "\n"};
+}
+
 bool HttpRequest::IsProxied() const {
   return Header("Forwarded") || Header("X-Forwarded-For") || Header("X-Real-IP") || Header("Via");
 }

@@ -46,8 +46,8 @@ struct HttpRequest {
   std::shared_ptr<const Login>* login = nullptr;  // the connection's place for the guard
   // Set by the guard.
   metadata::Caller caller = {};
-  bool authorized = false;    // a login as a super user, or with a right that is enforced
-  bool may_describe = false;  // the caller may read the broker's reports
+  bool authorized = false;       // a login as a super user, or with a right that is enforced
+  bool conceals_reason = false;  // a probe whose caller may not read the broker's reports
 
   std::string_view path() const { return target.substr(0, target.find('?')); }
   // The value of the first header with this name, in whatever case it was written.
@@ -55,6 +55,9 @@ struct HttpRequest {
   // Whether a header shows that a proxy has passed it on.
   bool IsProxied() const;
 };
+
+// A refusal in plain text.
+HttpAnswer ErrorAnswer(int status, std::string_view text);
 
 using Handler = std::function<HttpAnswer(const HttpRequest&)>;
 

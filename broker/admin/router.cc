@@ -15,10 +15,6 @@
 namespace kronika::broker::admin {
 namespace {
 
-HttpAnswer ErrorAnswer(const HttpError& error) {
-  return {.status = error.status, .body = error.text + "\n"};
-}
-
 std::size_t ItemsOf(const auto& response) {
   if constexpr (requires { response.items(); }) return response.items();
   return 0;
@@ -76,12 +72,12 @@ HttpAnswer Router::Dispatch(const Route<Request, Response>& route,
   if constexpr (requires { exchange.request.Check(); }) {
     if (valid) valid = exchange.request.Check();
   }
-  if (!valid) return ErrorAnswer({400, valid.error().text});
+  if (!valid) return ErrorAnswer(400, valid.error().text);
   auto call = [this, &route, wants_json,
                exchange = std::move(exchange)](Responder respond) mutable {
     exchange.respond = [&loop = loop_, &route, wants_json,
                         respond = std::move(respond)](std::expected<Response, HttpError> outcome) {
-      if (!outcome) return respond(ErrorAnswer(outcome.error()));
+      if (!outcome) return respond(ErrorAnswer(outcome.error().status, outcome.error().text));
       const std::size_t items = ItemsOf(*outcome);
       auto render = [&route, wants_json, response = std::move(*outcome)] {
         return Render(route, response, wants_json);
@@ -94,7 +90,7 @@ HttpAnswer Router::Dispatch(const Route<Request, Response>& route,
 }
 
 HttpAnswer Router::Answer(const HttpRequest& request, const Handler& services) const {
-  if (stopped_) return ErrorAnswer({503, "stopping"});
+  if (stopped_) return ErrorAnswer(503, "stopping");
   const RouteSpec* route = RouteOf(request);
   if (route != nullptr) loop_.NameTurn(route->path);
   const bool has_handler = handlers_.contains(route);
@@ -103,16 +99,16 @@ HttpAnswer Router::Answer(const HttpRequest& request, const Handler& services) c
     return services(request);
   // Any web site can make a browser on this machine send a POST. Browsers add this header to it.
   if (request.method == "POST" && request.Header("Origin"))
-    return ErrorAnswer({403, "a web page may not change the cluster; use `kronika broker`"});
+    return ErrorAnswer(403, "a web page may not change the cluster; use `kronika broker`");
   if (route == nullptr) {
     if (request.method != "GET" && request.method != "HEAD")
-      return ErrorAnswer({405, "this HTTP method is not supported for this path"});
-    return ErrorAnswer({404, "try /console/, /livez, /readyz, /v1/status or /metrics"});
+      return ErrorAnswer(405, "this HTTP method is not supported for this path");
+    return ErrorAnswer(404, "try /console/, /livez, /readyz, /v1/status or /metrics");
   }
   if (request.method == "POST" && !request.from_this_machine && !request.authorized) {
-    return ErrorAnswer({403,
-                        "this request is accepted only from the broker's own machine, unless ACLs "
-                        "are enforced or you authenticate as a super user"});
+    return ErrorAnswer(403,
+                       "this request is accepted only from the broker's own machine, unless ACLs "
+                       "are enforced or you authenticate as a super user");
   }
   if (!has_handler) return services(request);
   HttpAnswer out;

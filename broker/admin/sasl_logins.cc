@@ -19,21 +19,13 @@ constexpr std::size_t kSaslSessionIdLetters = 32;
 // A ticket from Active Directory lists the user's groups.
 constexpr std::size_t kSaslMessageBytesMax = 128 << 10;
 
-HttpAnswer SaslRefusal(int status, std::string_view text) {
-  return {.status = status, .body = fmt::format("{}\n", text)};
-}
-
-HttpAnswer TooManySaslLogins() {
-  return SaslRefusal(503, "too many authentication requests are pending; retry later");
-}
-
 }  // namespace
 
 HttpAnswer SaslLogins::TakeMessage(const HttpRequest& request, std::string_view id) {
   const Realm* realm = environment_.realm();
-  if (realm == nullptr) return SaslRefusal(503, "this broker is starting; retry later");
+  if (realm == nullptr) return ErrorAnswer(503, "this broker is starting; retry later");
   if (request.body.size() > kSaslMessageBytesMax)
-    return SaslRefusal(413, "the SASL message is too long");
+    return ErrorAnswer(413, "the SASL message is too long");
   const std::string address(request.address);
   SessionPtr session;
   if (id.empty()) {
@@ -42,12 +34,15 @@ HttpAnswer SaslLogins::TakeMessage(const HttpRequest& request, std::string_view 
         realm->MechanismsFor({.protocol = request.encrypted ? SecurityProtocol::kSaslSsl
                                                             : SecurityProtocol::kSaslPlaintext});
     if (!std::ranges::contains(offered, mechanism)) {
-      return SaslRefusal(
+      return ErrorAnswer(
           401, fmt::format("the mechanisms of this connection are {}", fmt::join(offered, ", ")));
     }
-    if (mechanism == "GSSAPI" && request.body.empty() && request.from_this_machine)
-      return {.body = "\n" + environment_.kerberos_host};
-    if (!MakeRoom(*realm, address)) return TooManySaslLogins();
+    if (mechanism == "GSSAPI" && request.body.empty() && request.from_this_machine) {
+      // A proxy or a browser on this machine speaks for somebody elsewhere.
+      const bool is_relayed = request.IsProxied() || request.Header("Origin");
+      return {.body = is_relayed ? "\n" : "\n" + environment_.kerberos_host};
+    }
+    if (!MakeRoom(*realm, address)) return ErrorAnswer(503, kTooManyLogins);
     session = std::make_shared<Session>(
         Session{.address = address,
                 .mechanism = mechanism,
@@ -55,7 +50,7 @@ HttpAnswer SaslLogins::TakeMessage(const HttpRequest& request, std::string_view 
                 .exchange = broker::Exchange::Make(mechanism, *realm, address)});
   } else {
     session = Extract(*realm, request, id);
-    if (!session || session->accepted) return SaslRefusal(401, "the login has timed out");
+    if (!session || session->accepted) return ErrorAnswer(401, "the login has timed out");
   }
   return {.later = [this, session, message = request.body](const Responder& respond) {
     session->exchange->Take(message, [this, session, respond](ExchangeStep step) {
@@ -68,22 +63,22 @@ void SaslLogins::OnStep(const SessionPtr& session, ExchangeStep step, const Resp
   using enum ExchangeStep::Kind;
   const Realm& realm = *environment_.realm();
   if (step.kind == kChallenge || step.kind == kAccepted) {
-    if (!MakeRoom(realm, session->address)) return respond(TooManySaslLogins());
+    if (!MakeRoom(realm, session->address)) return respond(ErrorAnswer(503, kTooManyLogins));
     if (step.kind == kAccepted) session->accepted = std::move(step.credential);
     const std::string id = RandomLettersAndDigits(kSaslSessionIdLetters);
     sessions_[id] = session;
     return respond({.content_type = kBinaryType, .body = id + "\n" + step.reply});
   }
-  if (step.kind == kBusy) return respond(TooManySaslLogins());
+  if (step.kind == kBusy) return respond(ErrorAnswer(503, kTooManyLogins));
   const std::string& user = step.credential.user;
   realm.Trace(AuditEvent::kLoginFailed, {.host = session->address, .listener = "admin"},
               {.principal = user.empty() ? "" : "User:" + user,
                .mechanism = session->mechanism,
                .reason = step.reason});
   if (step.kind == kNoKeys || step.kind == kBrokerFault)
-    return respond(SaslRefusal(503, "the login cannot be verified; see the broker's log"));
+    return respond(ErrorAnswer(503, "the login cannot be verified; see the broker's log"));
   realm.services.loop->RunAfter(environment_.failure_delay,
-                                [respond] { respond(SaslRefusal(401, "invalid credentials")); });
+                                [respond] { respond(ErrorAnswer(401, "invalid credentials")); });
 }
 
 std::optional<SaslLogins::Accepted> SaslLogins::Redeem(const HttpRequest& request,

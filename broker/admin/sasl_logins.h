@@ -23,6 +23,9 @@
 
 namespace kronika::broker::admin {
 
+inline constexpr std::string_view kTooManyLogins =
+    "too many authentication requests are pending; retry later";
+
 class SaslLogins {
  public:
   struct Environment {
@@ -38,7 +41,8 @@ class SaslLogins {
   // It must last as long as the loop turns.
   explicit SaslLogins(Environment environment) : environment_(std::move(environment)) {}
 
-  // `id` is empty in the first step. An empty first message of GSSAPI asks for `kerberos_host`.
+  // `id` is empty in the first step. An empty first message of GSSAPI asks for `kerberos_host`,
+  // which a command on this machine needs for its ticket. Only such a caller gets it.
   HttpAnswer TakeMessage(const HttpRequest& request, std::string_view id);
   // Ends the session. None: it is unknown, unfinished or expired, or its credential was revoked.
   std::optional<Accepted> Redeem(const HttpRequest& request, std::string_view id);

@@ -9,6 +9,7 @@
 #include "broker/api/released_text.h"
 #include "broker/kafka/login/freshness.h"
 #include "broker/node/broker.h"
+#include "cmd/daemon/broker_config.h"
 
 namespace kronika::cmd {
 
@@ -70,10 +71,8 @@ bool IsPasswordMechanism(const std::string& name) {
 // Every cluster is founded with a password, which must not be a way around other logins.
 bool ArePasswordsOnlyForReports(const config::Options& options) {
   const auto demands_login = [&](const auto& each) { return options.DemandsLogin(each.name); };
-  const auto has_sasl = [&](const auto& each) { return UsesSasl(options.ProtocolOf(each.name)); };
-  const bool takes_passwords = std::ranges::any_of(options.listeners, has_sasl) &&
-                               std::ranges::any_of(options.sasl_mechanisms, IsPasswordMechanism);
-  return options.admin_login != config::AdminLogin::kPasswords && !takes_passwords &&
+  return options.admin_login != config::AdminLogin::kPasswords &&
+         LoginMethodsOf(options).passwords.empty() &&
          std::ranges::any_of(options.listeners, demands_login);
 }
 
@@ -133,8 +132,7 @@ AdminService::AdminService(Parts parts, const config::Options& options)
 HttpAnswer AdminService::Route(const HttpRequest& request) {
   HttpAnswer answer = parts_.router.Answer(
       request, [this](const HttpRequest& asked) { return parts_.services.Answer(asked); });
-  const bool is_probe = NeedOf(request) == broker::admin::Need::kNothing;
-  if (!is_probe || request.may_describe || !answer.later) return answer;
+  if (!request.conceals_reason || !answer.later) return answer;
   return {
       .later = [this, later = std::move(answer.later)](const broker::admin::Responder& respond) {
         later([this, respond](HttpAnswer probe) { respond(Conceal(std::move(probe))); });

@@ -42,6 +42,8 @@ void AddSaslMethods(const config::Options& options, SecurityProtocol protocol,
   }
 }
 
+}  // namespace
+
 metadata::LoginMethods LoginMethodsOf(const config::Options& options) {
   metadata::LoginMethods out{.super_users = options.super_users};
   for (const metadata::Listener& listener : options.listeners) {
@@ -57,8 +59,6 @@ metadata::LoginMethods LoginMethodsOf(const config::Options& options) {
   }
   return out;
 }
-
-}  // namespace
 
 broker::BrokerConfig BrokerConfigOf(const config::Options& options, const DataDirectory& directory,
                                     const HostPort& peer_address, std::uint64_t process_nonce,

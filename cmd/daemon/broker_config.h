@@ -15,5 +15,6 @@ broker::BrokerConfig BrokerConfigOf(const config::Options& options, const DataDi
                                     std::size_t segment_descriptors);
 // `may_choose`: the directory is new, so without the key `shards` it gets what suits this host.
 broker::ShardCount ChooseShardCount(const config::Options& options, bool may_choose, Log& log);
+metadata::LoginMethods LoginMethodsOf(const config::Options& options);
 
 }  // namespace kronika::cmd

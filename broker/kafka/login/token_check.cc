@@ -231,12 +231,12 @@ Result<std::vector<std::string>> ReadTokenGroups(const json_t* claims, const Tok
   const std::string& claim = rules.groups_claim;
   std::vector<std::string> groups;
   if (claim.empty()) return groups;
-  const auto path = ParseClaimPath(claim);
-  if (!path) return Denied("oauth_groups_claim " + path.error().text);
-  if (IsLeftOut(claims, *path))
+  const ClaimPath& path = rules.groups_path;
+  if (path.empty()) return Denied("oauth_groups_claim is not a valid path");
+  if (IsLeftOut(claims, path))
     return Denied(fmt::format("its provider has left out the claim {} as too large", claim));
   FoundClaims found;
-  FindClaims(claims, *path, found);
+  FindClaims(claims, path, found);
   if (found.values.empty() && !found.is_blocked) return groups;
   const json_t* value = found.values.empty() ? nullptr : found.values.front();
   if (!std::ranges::all_of(found.values, [&](auto* each) { return json_equal(each, value) != 0; }))

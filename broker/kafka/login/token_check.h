@@ -15,6 +15,7 @@
 
 #include "base/crypto/secret.h"
 #include "base/result.h"
+#include "base/text/claim_path.h"
 
 namespace kronika::broker {
 
@@ -26,6 +27,7 @@ struct TokenRules {
   std::string groups_claim = {};  // see base/text/claim_path.h; empty: tokens have no groups
   // For a claim that is a string: what separates its groups, or "space", or "none". Empty: unknown.
   std::string groups_delimiter = {};
+  ClaimPath groups_path = ParseClaimPath(groups_claim).value_or(ClaimPath());
 };
 
 struct SigningKey {

@@ -6,6 +6,7 @@ import struct
 import sys
 import time
 import unittest
+import urllib.request
 from pathlib import Path
 from typing import ClassVar
 from unittest import mock
@@ -134,6 +135,14 @@ class Kerberos(KerberosTest):
         self.assertIn("User:operator is not authorized for DESCRIBE", list_brokers().stderr)
         self.cluster.allow("User:operator", "describe", "cluster")
         self.assertIn("serving", list_brokers().stdout)
+
+    def test_only_a_direct_local_caller_learns_the_host_for_its_ticket(self):
+        def host(headers):
+            request = urllib.request.Request(f"http://127.0.0.1:{self.cluster.admin_port(0)}/v1/login/GSSAPI", b"", headers)
+            with urllib.request.urlopen(request, timeout=10) as answer:
+                return answer.read().strip()
+        self.assertTrue(host({}))
+        self.assertEqual([b"", b""], [host({"X-Forwarded-For": "192.0.2.1"}), host({"Origin": "http://example.test"})])
 
     def test_commands_log_in_and_acls_go_by_the_mapped_name(self):
         self.produce(f"sasl.jaas.config={self.kdc.jaas(CLIENT)}")

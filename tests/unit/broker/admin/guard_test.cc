@@ -44,7 +44,7 @@ class GuardTest : public testing::Test {
                  .admitted =
                      [this](const HttpRequest& asked) {
                        authorized = asked.authorized;
-                       may_describe = asked.may_describe;
+                       may_describe = !asked.conceals_reason;
                        return HttpAnswer{.body = asked.caller.principal};
                      }},
                 options);
