@@ -12,7 +12,7 @@ if(KRONIKA_TEST_BUILD)
   set_tests_properties(clients_command_line clients_every_key clients_import_export clients_tool_output clients_command_config
     clients_rights_matrix clients_drills PROPERTIES COST 200)
   set_tests_properties(clients_undelete clients_backup clients_admin_clients clients_large_messages clients_reassignments
-    clients_login_strain clients_admin_bodies clients_quotas clients_missing_features clients_mirror_maker clients_restore clients_owner PROPERTIES COST 100)
+    clients_login_strain clients_admin_bodies clients_quotas clients_mirror_maker clients_restore clients_owner PROPERTIES COST 100)
 
   pkg_check_modules(RDKAFKA IMPORTED_TARGET rdkafka)
   if(RDKAFKA_FOUND)

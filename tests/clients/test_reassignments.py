@@ -10,7 +10,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import clients
 import members
 import results
-from cluster import ClusterTest, repeats
+from cluster import ClusterTest
 from process import wait_for
 
 
@@ -68,7 +68,6 @@ class Reassignments(ClusterTest):
         wait_for(lambda: self.placed("kept") == before, 20, "the replicas are where they were")
         self.assertIn("No partition reassignments found.", self.tool("--list"))
 
-    @repeats("this tool in test_missing_features.py")
     def test_features(self):
         told = clients.java("features", "--bootstrap-server", self.cluster.bootstrap, "describe")
         self.assertRegex(told, r"Feature: kronika\.metadata\.version\s+SupportedMinVersion: 1\s+SupportedMaxVersion: (\d+)\s+"
