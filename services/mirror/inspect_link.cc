@@ -1,6 +1,7 @@
 // The jobs that read a link's source as its rounds do: a comparison, and what a reversal does
 // with ACLs and quotas; see inspect_jobs.h.
 #include "metadata/controller/mirrors/mirror_changes.h"
+#include "metadata/image/format_version.h"
 #include "services/mirror/control/comparison_reads.h"
 #include "services/mirror/inspect_jobs.h"
 #include "services/mirror/source_profile.h"
