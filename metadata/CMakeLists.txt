@@ -8,7 +8,7 @@ kronika_sources(kronika_metadata UNIT metadata_image
   image/format_version.cc image/directory_claim.cc image/losses.cc store/codec.cc store/codec_parts.cc store/stored_codec.cc
   store/access_codec.cc store/store.cc store/state_machine.cc store/install.cc image/apply_tenants.cc store/tenant_codec.cc
   image/apply_bucket.cc image/bucket.cc store/bucket_codec.cc image/apply_mirror.cc image/mirror_lookup.cc store/mirror_codec.cc
-  image/link_events.cc acl/address_range.cc acl/unmatchable.cc)
+  image/link_events.cc image/migration.cc store/logged_image.cc acl/address_range.cc acl/unmatchable.cc)
 kronika_sources(kronika_metadata
   configs/config_definition.cc configs/topic_configs.cc configs/topic_config_table.cc configs/broker_configs.cc configs/live_configs.cc
   configs/refused_configs.cc controller/placement.cc controller/topic_rules.cc controller/create_topics.cc controller/delete_topics.cc

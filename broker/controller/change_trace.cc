@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "metadata/image/format_version.h"
+#include "metadata/image/migration.h"
 
 namespace kronika::broker {
 namespace {
@@ -26,19 +26,6 @@ metadata::TopicPtr TopicOf(const metadata::Image& image, const metadata::Record&
   return nullptr;
 }
 
-// Before this upgrade, such ACLs matched nobody.
-std::vector<metadata::Acl> NewlyEffectiveAcls(const metadata::Image& before,
-                                              const metadata::Record& record) {
-  const auto* raised = std::get_if<metadata::FormatVersionSet>(&record);
-  if (raised == nullptr || raised->version < metadata::kVersionOfUserGroups ||
-      before.format_version >= metadata::kVersionOfUserGroups)
-    return {};
-  std::vector<metadata::Acl> acls = before.acls.Find({});
-  std::erase_if(acls,
-                [](const auto& acl) { return !acl.principal.starts_with(metadata::kGroupPrefix); });
-  return acls;
-}
-
 }  // namespace
 
 void TraceChange(const metadata::Image& before, const metadata::Records& records, AuditLog& audit) {
@@ -47,16 +34,26 @@ void TraceChange(const metadata::Image& before, const metadata::Records& records
   const std::string entry = std::to_string(before.applied.value + 1);
   for (const metadata::Record& record : std::span(records).subspan(1)) {
     const metadata::TopicPtr topic = TopicOf(before, record);
-    const auto write = [&](const std::string& change) {
-      audit.Write(AuditEvent::kChange, {{"principal", author->principal},
-                                        {"address", author->address},
-                                        {"entry", entry},
-                                        {"topic", topic ? topic->name : ""},
-                                        {"change", change}});
-    };
-    write(metadata::Describe(record));
-    for (const metadata::Acl& acl : NewlyEffectiveAcls(before, record))
-      write("ACL now applies to the group's members: " + metadata::Describe(acl));
+    audit.Write(AuditEvent::kChange, {{"principal", author->principal},
+                                      {"address", author->address},
+                                      {"entry", entry},
+                                      {"topic", topic ? topic->name : ""},
+                                      {"change", metadata::Describe(record)}});
+  }
+}
+
+void TraceMigration(const metadata::Image& before, const metadata::Records& records, Log& log,
+                    AuditLog& audit) {
+  if (!metadata::Migrates(before, records)) return;
+  const std::string entry = std::to_string(before.applied.value + 1);
+  log.Warn("migration: entry {} raised the cluster's metadata version from {} to {}", entry,
+           before.format_version, metadata::kOldestServedVersion);
+  for (const std::string& change : metadata::DescribeMigration(before))
+    log.Warn("migration: {}", change);
+  for (const metadata::Acl& acl : metadata::GroupAclsOf(before)) {
+    audit.Write(AuditEvent::kChange,
+                {{"entry", entry},
+                 {"change", "ACL now applies to the group's members: " + metadata::Describe(acl)}});
   }
 }
 

@@ -8,6 +8,7 @@
 #include "metadata/controller/hidden_topics.h"
 #include "metadata/controller/tokens/token_changes.h"
 #include "metadata/controller/voters.h"
+#include "metadata/image/migration.h"
 #include "metadata/image/wish.h"
 #include "metadata/store/codec.h"
 
@@ -34,6 +35,11 @@ metadata::Records SweepTokens(DeletionGate* gate, metadata::ControllerView view)
 
 ControllerService::~ControllerService() {
   FailAll({ErrorCode::kShutdown, "the broker is stopping"});
+}
+
+bool ControllerService::leads() const {
+  return group_ && group_->status().serving &&
+         !metadata::NeedsMigration(*environment_.machine.image());
 }
 
 void ControllerService::Submit(Decide decide, Done<Index> done) {
@@ -183,7 +189,6 @@ void ControllerService::FailAll(const Error& error) {
 
 void ControllerService::OnImage() {
   CheckOnLoop(scope_);
-  if (!leads()) return;
   Next();
   ProposeNextStep();
 }
@@ -221,8 +226,18 @@ metadata::Records ControllerService::RemoveHiddenTopics(
   return out;
 }
 
+// The quorum that commits it runs a release that knows the version, and no other broker is asked.
+void ControllerService::ProposeMigration() {
+  const std::string records = metadata::EncodeRecords(metadata::MigrationRecords());
+  const auto index = group_->Propose(raft::EntryType::kData, Slice::CopyOf(records));
+  if (!index) return;  // ProposeNextStep() is called again
+  in_flight_ = [](const Result<Index>&) {};
+  in_flight_index_ = *index;
+}
+
 void ControllerService::ProposeNextStep() {
-  if (!leads() || in_flight_ || !jobs_.empty()) return;
+  if (!group_ || !group_->status().serving || in_flight_ || !jobs_.empty()) return;
+  if (metadata::NeedsMigration(*environment_.machine.image())) return ProposeMigration();
   const metadata::ControllerView view = View();
   auto records = NextStep(view);
   if (const Instant now = environment_.loop.Now(); records.empty() && now >= next_token_sweep_) {

@@ -12,6 +12,8 @@
 //    image and each change of leadership, and now and then, as brokers come and go.
 // 4. A decision without records, a refusal too, is told once a quorum has confirmed this leader: a
 //    deposed one decides from an old image (SAFETY C1).
+// 5. A leader whose cluster needs the migration (metadata/image/migration.h) proposes nothing else,
+//    and counts as the controller only when that is applied.
 #pragma once
 
 #include <deque>
@@ -62,7 +64,7 @@ class ControllerService {
 
   void Bind(raft::Group& group) { group_ = &group; }
   void Unbind() { group_ = nullptr; }
-  bool leads() const { return group_ && group_->status().serving; }
+  bool leads() const;
   // `done` gets the index at which the decision is applied (of the image it was made from, if it
   // needed no records).
   void Submit(Decide decide, Done<Index> done);
@@ -99,6 +101,7 @@ class ControllerService {
     Done<Index> done;
   };
   void Next();
+  void ProposeMigration();
   void AnswerWhenConfirmed(Result<Index> outcome, Done<Index> done);
   metadata::Records NextStep(const metadata::ControllerView& view) const;
   metadata::Records RemoveHiddenTopics(const metadata::ControllerView& view) const;

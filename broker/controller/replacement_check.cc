@@ -25,13 +25,6 @@ std::string Command(BrokerId broker, const Uuid& directory) {
 std::optional<Objection> Unheard(const std::vector<Witness>& witnesses) {
   for (const auto& witness : witnesses) {
     if (witness.testimony) continue;
-    const bool old = witness.testimony.error().code == ErrorCode::kUnsupported;
-    if (old) {
-      return Objection{
-          fmt::format("broker {} runs a release that cannot report which brokers it can reach: "
-                      "upgrade it first",
-                      witness.broker.value)};
-    }
     return Objection{
         fmt::format("broker {} is connected but did not report which brokers it can reach: {}",
                     witness.broker.value, witness.testimony.error().text),

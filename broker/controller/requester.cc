@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "metadata/image/format_version.h"
 #include "metadata/image/rights.h"
 #include "metadata/store/codec.h"
 
@@ -28,7 +27,7 @@ ControllerService::Decide Requester::Authorize(RequiredRights rights,
       return Fail(ErrorCode::kNotLeader,
                   "this broker's metadata is behind the controller's; retry");
     }
-    if (!caller || view.image.format_version < metadata::kVersionOfRights) return decide(view);
+    if (!caller) return decide(view);
     view.caller = *caller;
     const metadata::AskedBy author{.principal = caller->principal, .address = caller->address};
     view.entry_bytes_max -=

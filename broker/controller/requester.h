@@ -17,7 +17,7 @@ namespace kronika::broker {
 
 class Requester {
  public:
-  // Of a broker whose image is older than metadata version 3, and which names no callers.
+  // Of a call that names no caller, such as a broker's own.
   Requester() = default;
   explicit Requester(metadata::Caller caller) : caller_(std::move(caller)) {}
 

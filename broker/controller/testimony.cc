@@ -6,7 +6,7 @@
 namespace kronika::broker {
 namespace {
 
-// Why a directory that asks cannot join; older brokers know only the first one.
+// Why a directory that asks cannot join.
 constexpr std::uint8_t kStale = 1;
 constexpr std::uint8_t kReplaced = 2;
 

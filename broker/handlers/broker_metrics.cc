@@ -4,13 +4,13 @@
 #include "broker/admin/metrics/scrub_metrics.h"
 #include "broker/admin/metrics/share_metrics.h"
 #include "broker/admin/metrics/validation_metrics.h"
-#include "broker/balance/balancer.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transactions.h"
 #include "broker/handlers/growing_metrics.h"
 #include "broker/handlers/handlers.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/node/health_warnings.h"
+#include "broker/node/repair_parts.h"
 
 namespace kronika::broker {
 namespace {
@@ -176,7 +176,7 @@ void CollectCompaction(admin::MetricsText& out, const CompactionCounters& counte
 void CollectReplicas(admin::MetricsText& out, Broker& broker, const ShardMetrics& shards) {
   out.Gauge("kronika_replicas_fenced", shards.fenced_replicas,
             "Replicas taken offline because their data is corrupt or missing.");
-  out.Counter("kronika_replicas_repaired_total", broker.repairs().completed(),
+  out.Counter("kronika_replicas_repaired_total", broker.repair_parts().replicas.completed(),
               "Corrupt replicas that were rebuilt from other replicas.");
   if (broker.scrub() != nullptr) CollectScrubber(out, shards.scrub);
   if (const Mirrors* mirrors = broker.mirrors())
@@ -253,7 +253,7 @@ void CollectStartedBroker(admin::MetricsText& out, Handlers& handlers, const Sha
   CollectLeaderships(out, shards.leaderships_gained, shards.transfers);
   CollectDiskAndFitness(out, broker);
   CollectInstalls(out, shards);
-  if (const Balancer* balancer = broker.balancer()) CollectBalancer(out, balancer->counters());
+  CollectBalancer(out, broker.repair_parts().balancer.counters());
   CollectCoordinators(out, broker.group_coordinator());
   CollectTransactions(out, broker.transactions());
   CollectShareCounts(out, shards.shares, broker.share_parts().sessions.size());

@@ -8,7 +8,6 @@ namespace kronika::broker {
 
 api::Readiness Handlers::Ready() const {
   if (stopping_) return {.ready = false, .reason = "stopping"};
-  if (!broker().started()) return {.ready = false, .reason = "recovering from disk"};
   if (std::string reason = broker().readiness().NotReadyReason(); !reason.empty())
     return {.ready = false, .reason = std::move(reason)};
   if (!parts_.server.serving()) return {.ready = false, .reason = "the listeners are not open yet"};

@@ -1,8 +1,6 @@
 // One question at a time; see freshness.h.
 #include "broker/membership/freshness.h"
 
-#include "metadata/image/format_version.h"
-
 namespace kronika::broker {
 namespace {
 
@@ -29,10 +27,6 @@ void Freshness::OnTimer() {
   const bool old = Age().value_or(kAgeMax) >= kAgeMax;
   scope_.RunAfterPeriod(old ? kPeriodWhileOld : kFreshnessPeriod, [this] { OnTimer(); });
   const Instant now = environment_.loop.Now();
-  if (environment_.image()->format_version < metadata::kVersionOfRights) {
-    if (environment_.registered() && environment_.knows_controller()) confirmed_ = now;
-    return;
-  }
   if (AnswerIsApplied()) confirmed_ = std::exchange(answer_, std::nullopt)->asked;
   if (asking_ || answer_) return;
   asking_ = true;

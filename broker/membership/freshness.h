@@ -6,8 +6,6 @@
 // On the worker's loop.
 // 1. The age counts from the question, so a late answer or a slow disk makes no image look newer.
 // 2. An image from the disk has no age until the cluster has confirmed it.
-// 3. Before metadata version 3 nothing can be revoked, and nobody is asked: knowing a controller
-//    is enough.
 #pragma once
 
 #include <functional>
@@ -30,7 +28,6 @@ class Freshness {
     Loop& loop;
     std::function<metadata::ImagePtr()> image;
     std::function<bool()> registered;  // the image holds the registration of this start
-    std::function<bool()> knows_controller;
     std::function<void(Instant deadline, Callback<Index> done)> ask;  // CallKind::kConfirmedIndex
   };
 

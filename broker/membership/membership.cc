@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "broker/rpc/peer_calls.h"
-#include "metadata/image/format_version.h"
+#include "metadata/image/migration.h"
 #include "metadata/store/codec.h"
 
 namespace kronika::broker {
@@ -31,7 +31,8 @@ void ClusterMembership::Start(const metadata::ImagePtr& image) {
 void ClusterMembership::OnTimer() {
   scope_.RunAfterPeriod(kMembershipPeriod, [this] { OnTimer(); });
   if ((!registered_ || lacks_data_dirs_) && !asking_) Register();
-  if (!environment_.service.leads()) return;
+  // The leader of a cluster that needs the migration has that one step.
+  if (!environment_.service.leads()) return environment_.service.ProposeNextStep();
   environment_.service.PursueOwnWish(environment_.groups.options().LevelTicks());
   environment_.service.Heard(environment_.self.broker);
   environment_.service.Can(environment_.self.broker, environment_.abilities);
@@ -73,15 +74,16 @@ void ClusterMembership::Register() {
 
 void ClusterMembership::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
   const auto* self = image->FindBroker(environment_.self.broker);
-  bool shown = self && self->registered && self->directory == environment_.self.directory &&
-               self->boot_epoch == environment_.self.boot_epoch;
+  // Only a controller of release 0.5.0 registers a broker before the migration.
+  const bool shown = self && self->registered && self->directory == environment_.self.directory &&
+                     self->boot_epoch == environment_.self.boot_epoch &&
+                     !metadata::NeedsMigration(*image);
   if (shown && !registered_) {
     environment_.log.Info("registered as broker {} with boot epoch {}",
                           environment_.self.broker.value, environment_.self.boot_epoch);
   }
   registered_ = shown;
-  lacks_data_dirs_ = shown && image->format_version >= metadata::kVersionOfDataDirs &&
-                     self->data_dirs != environment_.self.data_dirs;
+  lacks_data_dirs_ = shown && self->data_dirs != environment_.self.data_dirs;
   if (delta.brokers.empty()) return;
   LearnPeers(*image);
   // Readiness needs the live brokers, and a single broker need not wait for the timer to know them.

@@ -53,7 +53,7 @@ class ClusterMembership final : public metadata::Observer {
   bool registered_ = false;
   bool knows_leaders_ = false;
   std::optional<Instant> leaders_awaited_since_;
-  bool lacks_data_dirs_ = false;  // it has registered before the cluster was upgraded
+  bool lacks_data_dirs_ = false;  // a recovery or an unmigrated cluster has registered it
   bool asking_ = false;
   Scope scope_{environment_.loop};
 };

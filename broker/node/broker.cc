@@ -5,7 +5,6 @@
 
 #include "base/steps.h"
 #include "broker/admin/metrics/shard_metrics.h"
-#include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
@@ -13,12 +12,12 @@
 #include "broker/membership/freshness.h"
 #include "broker/membership/peer_batch_limits.h"
 #include "broker/model/audit_log.h"
-#include "broker/model/display_name.h"
+#include "broker/node/broker_start.h"
 #include "broker/node/broker_wiring.h"
 #include "broker/node/controller_parts.h"
-#include "broker/node/disk_parts.h"
 #include "broker/node/health_warnings.h"
 #include "broker/node/leader_parts.h"
+#include "broker/node/repair_parts.h"
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/deletion_guard.h"
 #include "broker/replicas/discards.h"
@@ -26,12 +25,14 @@
 #include "broker/shard/local_disk.h"
 #include "metadata/identity/additions.h"
 #include "metadata/image/directory_claim.h"
+#include "metadata/image/migration.h"
 
 namespace kronika::broker {
 namespace {
 
+// An older release would write to the store without receipts.
 void FollowImage(ReceiptKv& store, const metadata::Image& image) {
-  if (image.format_version >= metadata::kVersionOfReceipts) store.Enable();
+  if (image.format_version >= metadata::kOldestServedVersion) store.Enable();
 }
 
 auto AskForCatchUps(const Sharded<Shard>& shards) {
@@ -72,6 +73,7 @@ Broker::Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks)
 
 Broker::~Broker() {
   scope_.End();
+  start_.reset();
   survivor_.reset();
   shards_->Abandon();
   if (!groups_) return;
@@ -80,133 +82,23 @@ Broker::~Broker() {
 }
 
 void Broker::Start(Done<void> done) {
-  stored_ = std::make_unique<StoredState>(config_.self);
-  Status status = local_disk_->store().Load();
-  if (status) status = peer_memory_.Load();
-  if (status) status = stored_->Load(seams_.kv);
-  if (!status)
-    return seams_.loop.Post([done = std::move(done), status]() mutable { done(status); });
-  stored_->FindFolders(seams_.kv, seams_.routed_files,
-                       scope_.Guard([this, done = std::move(done)](Status found) mutable {
-                         if (found) return OpenJournals(std::move(done));
-                         scope_.Post([found, done = std::move(done)]() mutable { done(found); });
-                       }));
-}
-
-void Broker::OpenJournals(Done<void> done) {
-  journal_start_ = std::make_unique<JournalStart>(JournalStart::Environment{
-      seams_, *stored_, lives_, config_.identity, *shards_, config_.journal, config_.shards,
-      config_.disk_reserve_bytes, hooks_.check_journal_ends});
-  journal_start_->Run([this, done = std::move(done)](auto opened) mutable {
-    if (!opened) return done(std::unexpected(std::move(opened).error()));
-    config_.self.lives = lives_.lives();
-    TakeJournals(*std::move(opened), std::move(done));
-  });
-}
-
-void Broker::TakeJournals(std::vector<wal::OpenedJournal> opened, Callback<void> done) {
-  const auto name = [this](GroupId group) {
-    return stored_->image() ? DisplayName(*stored_->image()->image, group) : DisplayName({}, group);
+  Status loaded = local_disk_->store().Load();
+  if (loaded) loaded = peer_memory_.Load();
+  if (!loaded)
+    return seams_.loop.Post([done = std::move(done), loaded]() mutable { done(loaded); });
+  auto make_groups = [this](const StoredState& stored) -> metadata::StateMachine& {
+    MakeGroups(stored);
+    return *machine_;
   };
-  for (ShardId shard = 0; shard < opened.size(); ++shard) {
-    const std::string of_shard = opened.size() > 1 ? fmt::format("shard {}: ", shard) : "";
-    for (const auto& damage : opened[shard].verdict.damages) {
-      if (!damage.in_segment || !stored_->IsOffline(damage.file))
-        seams_.log.Error("{}{}", of_shard, damage.Describe(name));
-    }
-  }
-  if (Status usable = stored_->Replay(opened); !usable) return done(std::move(usable));
-  MakeGroups(*stored_);
-  auto assemble = scope_.Guard([this, done = std::move(done)](Status checked) mutable {
-    if (checked && hooks_.on_disk_accepted) checked = hooks_.on_disk_accepted();
+  start_ = std::make_unique<BrokerStart>(BrokerStart::Environment{
+      seams_, config_, hooks_, lives_, *shards_, migration_wait_, make_groups});
+  start_->Run([this, done = std::move(done)](Status checked) mutable {
     if (checked) {
-      Assemble(*stored_);
-      scope_.Post([this] { journal_start_.reset(), stored_.reset(); });
+      Assemble(start_->stored());
+      scope_.Post([this] { start_.reset(); });
     }
     done(std::move(checked));
   });
-  CheckDisk([this, assemble = std::move(assemble)](Status checked) mutable {
-    if (!checked) return assemble(std::move(checked));
-    // Only now: a stale store names a set that the journals have left behind.
-    RemoveOtherJournals(seams_.journal_files, config_.journal.folder, stored_->journal_set(),
-                        std::move(assemble));
-  });
-}
-
-void Broker::CheckDisk(Callback<void> done) {
-  auto go_on = scope_.Guard([this, done = std::move(done)](Status adopted) mutable {
-    if (!adopted) return done(std::move(adopted));
-    stored_->CheckSegments(seams_.kv, seams_.segment_files, scope_.Guard(std::move(done)));
-  });
-  // An install whose swap the last life did not reach (SAFETY A8).
-  const auto& install = stored_->metadata_group().install;
-  if (!install || install->start.index <= machine_->image()->applied) return go_on(Status());
-  auto adopted = [self = config_.self.broker, go_on = std::move(go_on)](Status status) mutable {
-    if (status || status.error().code != ErrorCode::kNotFound) return go_on(std::move(status));
-    go_on(Fail(ErrorCode::kFenced,
-               "the journal refers to a metadata snapshot that the store does not have, so this "
-               "data directory was rolled back or is incomplete" +
-                   metadata::ReplaceAdvice(self)));
-  };
-  machine_->AdoptInstall(install->start, install->manifest, std::move(adopted));
-}
-
-void Broker::RecoverShards(StoredState& stored) {
-  const metadata::ImagePtr image = Image();
-  const raft::Group* metadata = groups_->Find(kMetadataGroup);
-  stored.replicas().carried_out = machine_->carried_out();
-  stored.replicas().metadata_last = metadata ? metadata->status().last : image->applied;
-  machine_->SetJournaledIndex(
-      [this] { return fatal_ ? stored_image_ : shards_->JournaledIndex(); });
-  stored_image_ = stored.image() ? stored.image()->image->applied : Index();
-  StoredOwners owners = stored.owners();
-  owners.image = image;  // an install may have been adopted since
-  std::vector<ShardStartPlan> plans = PlanStart(
-      std::move(stored.replicas()), *image, config_.self.broker, config_.self.directory, owners);
-  if (plans.size() > 1) {
-    AssignFolders(plans, *image, seams_.kv, *shards_->folders());
-    const ShardStartPlan& main = plans[kMainShard];
-    if (HasGroupBeyond(main.recovery.restart, *image) ||
-        HasGroupBeyond(main.recovery.fence, *image))
-      shards_->AwaitImage(main.metadata_last);
-  }
-  const auto stored_of = [&](ShardId shard, std::uint32_t version) {
-    return Shard::Stored{.replicas = std::move(plans[shard]),
-                         .image = image,
-                         .stored_version = version,
-                         .mark = stored.mark(shard),
-                         .state = StateForShards(),
-                         .is_held = survivor_->held()};
-  };
-  // No release that lacks a format opens the journal of a further shard.
-  for (ShardId id = 1; id < plans.size(); ++id) {
-    shards_->all()[id].Send([own = stored_of(id, metadata::kVersionOfShards)](
-                                Shard& shard) mutable { shard.Recover(std::move(own)); });
-  }
-  shards_->main_shard().Recover(
-      stored_of(kMainShard, stored.image() ? stored.image()->image->format_version : 0));
-}
-
-// A new directory opens its shards before it knows its cluster. No replica is placed in it before
-// an image names it, so up to then they can simply be dropped.
-bool Broker::CheckVersionForShards(const metadata::Image& image) {
-  if (shards_->further() == 0) return true;
-  if (image.format_version >= metadata::kVersionOfShards) {
-    lives_.NoteShards([](const Status&) {});  // the next start repeats it
-    return true;
-  }
-  const metadata::Broker* self = image.FindBroker(config_.self.broker);
-  if (image.format_version == 0 || self == nullptr || self->directory != config_.self.directory)
-    return true;
-  if (std::exchange(fatal_, true)) return false;
-  seams_.log.Warn("starting again without shards: {}",
-                  DescribeTooOldForShards(image.format_version));
-  KvBatch batch;
-  JournalSet().Replace({.shards = static_cast<std::uint32_t>(shards_->further())}, batch);
-  seams_.kv.Apply(std::move(batch), Durability::kSynced, scope_.Guard([this](const Status& stored) {
-    stored ? hooks_.restart() : hooks_.on_fatal(stored.error());
-  }));
-  return false;
 }
 
 void Broker::Assemble(StoredState& stored) {
@@ -221,7 +113,10 @@ void Broker::Assemble(StoredState& stored) {
   OnBrokersChanged(*image);
   FollowImage(local_disk_->store(), *image);
   MakeSurvivor(stored);
-  RecoverShards(stored);
+  machine_->SetJournaledIndex(
+      [this] { return fatal_ ? stored_image_ : shards_->JournaledIndex(); });
+  stored_image_ = stored.image() ? stored.image()->image->applied : Index();
+  start_->RecoverShards(*groups_, StateForShards(), survivor_->held());
   groups_->hooks().peer_durable = std::bind_front(&PeerMemory::Wrote, &peer_memory_);
   leader_parts_->mirrors.emplace(MirrorEnvironmentOf(*this, running_, seams_.log));
   machine_->AddObserver(this);
@@ -231,7 +126,8 @@ void Broker::Assemble(StoredState& stored) {
     shards_->all()[id].Send([](Shard& shard) { shard.Start(); });
   shards_->main_shard().Start();
   membership_->Start(image);
-  WatchFreshness();
+  freshness_ = std::make_unique<Freshness>(FreshnessEnvironmentOf(*this, *membership_));
+  freshness_->Start();
   if (metadata_replica_->joining()) {
     joiner_->Start();
   } else {
@@ -246,7 +142,7 @@ void Broker::Assemble(StoredState& stored) {
                         *shards_});
   started_ = true;
   shards_->Start();
-  CheckVersionForShards(*image);
+  if (shards_->further() > 0) lives_.NoteShards([](const Status&) {});  // a start repeats it
 }
 
 void Broker::MakeSurvivor(StoredState& stored) {
@@ -267,7 +163,6 @@ void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& del
   if (Status own = lifecycle_.CheckNotReplaced(*image); !own) return Fatal(own.error());
   if (Status own = CheckOwnClaim(config_.self, *image); !own) return Fatal(own.error());
   if (fatal_ && shards_->further() > 0) return;
-  if (!CheckVersionForShards(*image)) return;
   FollowImage(local_disk_->store(), *image);
   if (membership_->registered()) {
     leadership_->new_groups().OnCreated(image->next_group, seams_.loop.Now());
@@ -384,7 +279,7 @@ bool Broker::MetadataIsFresh() const {
 
 BrokerId Broker::ControllerId() const {
   auto* group = groups_ ? groups_->Find(kMetadataGroup) : nullptr;
-  return group ? group->status().leader.broker : kNoBroker;
+  return group && !metadata::NeedsMigration(*Image()) ? group->status().leader.broker : kNoBroker;
 }
 
 Services Broker::MakeServices() {

@@ -5,8 +5,9 @@
 //
 // It creates the parts, connects them, and starts and stops them in order; the parts decide.
 // On the main loop; each further shard has a loop of its own (shard/shards.h).
-// 1. Start() waits for this broker's own disk, never for another broker.
-// 2. Recovery follows SAFETY §E: store, journal, metadata group, replicas.
+// 1. Start() waits for this broker's own disk, and for other brokers only before a migration.
+// 2. Until its image has that migration, the cluster has no controller for it, so it does not
+//    register, lead a partition or serve a client.
 // 3. A failed disk ends it (SAFETY F): on_fatal is called once, nothing is acknowledged any more,
 //    and the owner ends the process.
 #pragma once
@@ -39,7 +40,6 @@
 #include "broker/node/peer_handshake.h"
 #include "broker/node/readiness_check.h"
 #include "broker/replicas/dirs/data_dirs.h"
-#include "broker/replicas/replica_repairs.h"
 #include "broker/rpc/controller_link.h"
 #include "broker/shard/shards.h"
 #include "metadata/identity/life_book.h"
@@ -51,11 +51,10 @@
 namespace kronika::broker {
 
 class AuditLog;
-class Balancer;
+class BrokerStart;
 struct BucketParts;
 class DeletionGuard;
 class Discards;
-class DiskParts;
 class LocalDisk;
 class Mirrors;
 class PeerBatchLimits;
@@ -63,6 +62,7 @@ class RecentRights;
 class Freshness;
 struct ControllerParts;
 struct LeaderParts;
+struct RepairParts;
 class SchemaSource;
 class ScrubService;
 class Survivor;
@@ -119,13 +119,10 @@ class Broker final : private metadata::Observer {
     // This broker was taken out of the cluster while it ran: clients are to go elsewhere.
     std::function<void()> on_decommissioned = {};
     // An error from either ends the start. The first gets the sequences at which the journals end,
-    // before they grow. The second runs after all checks of the disk, before any peer is contacted.
+    // before they grow. The second runs after all checks of the disk, before any stream to a peer.
     std::function<Status(const raft::JournalEnds&)> check_journal_ends = {};
     std::function<Status()> on_disk_accepted = {};
     std::function<void(const metadata::SiteSwitch&)> on_site_switch = {};  // it has changed
-    // A new directory has begun with shards, but its cluster is too old for them. The owner
-    // destroys this broker, and starts another one, which has none.
-    std::function<void()> restart = {};
   };
 
   Broker(BrokerSeams seams, BrokerConfig config, Hooks hooks);
@@ -143,6 +140,7 @@ class Broker final : private metadata::Observer {
   bool started() const { return started_; }
   ReadinessCheck& readiness() { return readiness_; }
   PeerHandshake& handshake() { return handshake_; }
+  MigrationWait& migration_wait() { return migration_wait_; }
   // It has nothing any more, and can be switched off.
   bool decommissioned() const { return lifecycle_.decommissioned(); }
 
@@ -173,12 +171,10 @@ class Broker final : private metadata::Observer {
   DeletionGuard& deletion_guard() const { return *deletion_guard_; }
   // Of the data directory that is shortest of room.
   const DiskState& disk() const { return data_dirs_.state(); }
-  const DiskParts& disk_parts() const { return *disk_parts_; }
   const Leadership& leadership() const { return *leadership_; }
-  const ReplicaRepairs& repairs() const { return *repairs_; }
+  const RepairParts& repair_parts() const { return *repair_parts_; }
   // Null once it stops.
   ScrubService* scrub() const { return running_.ended() ? nullptr : scrub_.get(); }
-  const Balancer* balancer() const { return balancer_.get(); }
   // Null before the start.
   Mirrors* mirrors() const;
   BucketParts& bucket_parts() const { return *bucket_parts_; }
@@ -186,13 +182,7 @@ class Broker final : private metadata::Observer {
   BrokerId ControllerId() const;
 
  private:
-  void OpenJournals(Done<void> done);
-  void TakeJournals(std::vector<wal::OpenedJournal> opened, Callback<void> done);
-  void CheckDisk(Callback<void> done);
   void Assemble(StoredState& stored);
-  void RecoverShards(StoredState& stored);
-  // False if this start cannot go on with its shards.
-  bool CheckVersionForShards(const metadata::Image& image);
   void OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) override;
   void OnBrokersChanged(const metadata::Image& image);
   void OnDecommissioned();
@@ -209,10 +199,6 @@ class Broker final : private metadata::Observer {
   MainParts MainPartsFor(ShardId shard);
   MainShardHooks MakeMainShardHooks();
   MainState StateForShards();
-  void MakeRepairs();
-  void MakeJoiner();
-  void WatchFreshness();
-  metadata::BrokerAbilities Abilities() const;
   void OnDiskFailure(const Error& error);
   void Fatal(const Error& error);
 
@@ -232,14 +218,15 @@ class Broker final : private metadata::Observer {
   metadata::LifeBook lives_;
   PeerMemory peer_memory_;
   BrokerLifecycle lifecycle_;
-  ReadinessCheck readiness_;
-  PeerHandshake handshake_{{config_.self, config_.cluster, [this] { return Image(); }}};
+  MigrationWait migration_wait_{scope_, seams_.log, [this] { return Image(); }};
+  ReadinessCheck readiness_{migration_wait_};
+  PeerHandshake handshake_{
+      {config_.self, config_.cluster, [this] { return Image(); }, migration_wait_}};
   bool started_ = false;
   bool fatal_ = false;
 
   std::unique_ptr<Shards> shards_;
-  std::unique_ptr<StoredState> stored_;  // these two during the start
-  std::unique_ptr<JournalStart> journal_start_;
+  std::unique_ptr<BrokerStart> start_;    // null after the start
   raft::GroupManager* groups_ = nullptr;  // of the main shard
   Index stored_image_;
   std::unique_ptr<PeerBatchLimits> batch_limits_;
@@ -265,12 +252,10 @@ class Broker final : private metadata::Observer {
   std::unique_ptr<ShareParts> share_parts_;
   std::unique_ptr<BucketParts> bucket_parts_;
   std::unique_ptr<Discards> discards_;
-  std::unique_ptr<ReplicaRepairs> repairs_;
   std::unique_ptr<Watermarks> watermarks_;
   std::unique_ptr<Survivor> survivor_;
   std::unique_ptr<ScrubService> scrub_;
-  std::unique_ptr<Balancer> balancer_;
-  std::unique_ptr<DiskParts> disk_parts_;
+  std::unique_ptr<RepairParts> repair_parts_;
 };
 
 }  // namespace kronika::broker

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/balance/balancer.h"
 #include "broker/bucket/bucket_parts.h"
 #include "broker/controller/change_trace.h"
 #include "broker/controller/policy_trace.h"
@@ -10,12 +9,13 @@
 #include "broker/coordinator/share/shard/shard_shares.h"
 #include "broker/coordinator/share/share_parts.h"
 #include "broker/coordinator/transaction/transaction_parts.h"
-#include "broker/membership/freshness.h"
 #include "broker/membership/peer_batch_limits.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/node/broker.h"
+#include "broker/node/broker_wiring.h"
 #include "broker/node/controller_parts.h"
 #include "broker/node/leader_parts.h"
+#include "broker/node/repair_parts.h"
 #include "broker/recovery/survivor.h"
 #include "broker/replicas/deletion_guard.h"
 #include "broker/replicas/discards.h"
@@ -24,7 +24,7 @@
 #include "metadata/configs/live_configs.h"
 #include "metadata/controller/broker_states.h"
 #include "metadata/identity/additions.h"
-#include "metadata/image/format_version.h"
+#include "metadata/image/migration.h"
 #include "metadata/store/codec.h"
 
 namespace kronika::broker {
@@ -104,22 +104,16 @@ void Broker::MakeGroups(const StoredState& stored) {
 
 void Broker::MakeDeletionGuard() {
   // Replicas ask while the other parts are made, and while they are destroyed.
-  auto is_held = [this] { return !started_ || running_.ended() || survivor_->held(); };
-  auto may_store = [this, is_held] {
-    return !is_held() && Image()->format_version >= metadata::kVersionOfClockRecords;
+  auto is_held = [this] {
+    return !started_ || running_.ended() || survivor_->held() || metadata::NeedsMigration(*Image());
   };
+  auto may_store = [is_held] { return !is_held(); };
   auto is_older_copy = [this] {
     return bucket_parts_->owner ? bucket_parts_->owner->IsOlderCopy()
                                 : HasYielded(Image()->ownership);
   };
   auto catch_up = [this](Done<void> done) {
-    if (Image()->format_version >= metadata::kVersionOfRights)
-      return CatchUpWithController(*admin_, seams_.loop, std::move(done));
-    // Such a controller may not know the question.
-    const raft::Group* group = groups_->Find(kMetadataGroup);
-    const bool is_level = group != nullptr && group->status().applied >= group->status().commit;
-    done(is_level ? Status()
-                  : Fail(ErrorCode::kUnavailable, "this broker's metadata is not up to date"));
+    CatchUpWithController(*admin_, seams_.loop, std::move(done));
   };
   deletion_guard_ = std::make_unique<DeletionGuard>(DeletionGuard::Environment{
       .log = seams_.log,
@@ -162,6 +156,7 @@ void Broker::MakeController() {
   machine_->SetRecordsHandler(
       [this](const metadata::Image& before, const metadata::Records& records) {
         TraceChange(before, records, *audit_);
+        TraceMigration(before, records, seams_.log, *audit_);
         TracePolicyViolations(before, records, config_.topic_defaults, *audit_);
       });
   machine_->SetFailureHandler([this](const Error& error) { Fatal(error); });
@@ -192,23 +187,27 @@ void Broker::MakeClusterParts() {
     admin_->OnNews();
   });
   creator_ = std::make_unique<TopicCreator>(seams_.loop, seams_.log, *admin_, settings_);
-  membership_ = std::make_unique<ClusterMembership>(
-      ClusterMembership::Environment{member_, seams_.log, *groups_, *controller_link_, *service_,
-                                     *leadership_, config_.self, Abilities(), hooks_.peer_address,
-                                     [this](BrokerId peer) { return fitness_->Of(peer).Hangs(); }});
+  membership_ = std::make_unique<ClusterMembership>(ClusterMembership::Environment{
+      member_, seams_.log, *groups_, *controller_link_, *service_, *leadership_, config_.self,
+      AbilitiesOf(config_), hooks_.peer_address,
+      [this](BrokerId peer) { return fitness_->Of(peer).Hangs(); }});
   batch_limits_ = AskForBatchLimits(seams_, *groups_, peer_memory_);
-  MakeJoiner();
+  joiner_ = MakeJoiner(*this, seams_.log, *peer_admission_, *metadata_replica_);
   MakeCoordinators();
   MakeBucketParts();
   MakeShardParts();
-  MakeRepairs();
+  repair_parts_ = std::make_unique<RepairParts>(RepairParts::Environment{
+      *this, member_, balancing_, seams_.log, data_dirs_, *service_, settings_});
+  controller_parts_->calls.SetBalancer(
+      std::bind_front(&Balancer::Describe, &repair_parts_->balancer));
 }
 
 void Broker::MakeShardParts() {
   scrub_ = std::make_unique<ScrubService>(ScrubService::Environment{
       running_, seams_.kv, seams_.log, groups_->calls(),
       shards_->all().To<ScrubParts>([](Shard& shard) -> ScrubParts& { return *shard.scrub(); }),
-      config_.self.broker, [this] { return Image(); }, [this] { return survivor_->held(); },
+      config_.self.broker, [this] { return Image(); },
+      [this] { return survivor_->held() || metadata::NeedsMigration(*Image()); },
       [this] { return fitness_->own().Hangs(); }});
   for (ShardId id = 1; id <= shards_->further(); ++id) {
     shards_->all()[id].Send([main = MainPartsFor(id), watch = hooks_.watch_log](Shard& shard) {
@@ -337,47 +336,6 @@ void Broker::MakeBucketParts() {
 
 Mirrors* Broker::mirrors() const {
   return leader_parts_ && leader_parts_->mirrors ? &*leader_parts_->mirrors : nullptr;
-}
-
-metadata::BrokerAbilities Broker::Abilities() const {
-  return {.metadata_version = metadata::kFormatVersion,
-          .batch_bytes_max = config_.journal.EntryBytesMax()};
-}
-
-void Broker::MakeJoiner() {
-  Joiner::Serve(groups_->calls(), [this] { return machine_->image(); });
-  Joiner::ServeStrangers(
-      groups_->calls(),
-      {.image = [this] { return machine_->image(); },
-       .is_named = [this](BrokerId broker) { return peer_admission_->IsNamed(broker); },
-       .introduce =
-           [this](const Slice& registration, Done<Slice> done) {
-             controller_link_->Ask(CallKind::kRegister, registration,
-                                   seams_.loop.Now() + std::chrono::seconds(1), std::move(done));
-           }});
-  joiner_ = std::make_unique<Joiner>(Joiner::Environment{
-      seams_.loop, seams_.log, *groups_, config_.self.broker, config_.self.directory,
-      Slice::CopyOf(
-          metadata::EncodeStatement({.records = {config_.self}, .abilities = Abilities()})),
-      metadata::CommandThatLetsIn(config_.identity),
-      [this](raft::ReplicaId replica) { metadata_replica_->JoinAs(replica); }});
-}
-
-void Broker::WatchFreshness() {
-  auto ask = [this](Instant deadline, Done<Index> done) {
-    controller_link_->Ask(
-        CallKind::kConfirmedIndex, Slice(), deadline,
-        [done = std::move(done)](Result<Slice> answer) mutable {
-          done(answer ? DecodePayload<Index>(answer->bytes()) : std::unexpected(answer.error()));
-        });
-  };
-  freshness_ = std::make_unique<Freshness>(
-      Freshness::Environment{.loop = seams_.loop,
-                             .image = [this] { return machine_->image(); },
-                             .registered = [this] { return membership_->registered(); },
-                             .knows_controller = [this] { return ControllerId() != kNoBroker; },
-                             .ask = ask});
-  freshness_->Start();
 }
 
 void Broker::MakeLeaderParts() {

@@ -5,6 +5,8 @@
 
 #include "broker/bucket/bucket_parts.h"
 #include "broker/bucket/bucket_probe.h"
+#include "metadata/identity/additions.h"
+#include "metadata/store/codec.h"
 
 namespace kronika::broker {
 
@@ -62,6 +64,46 @@ BrokerMirrors::Environment MirrorEnvironmentOf(Broker& broker, Loop& loop, Log& 
           .memory_bytes = broker.config().mirror_memory_bytes,
           .local_load = local_load,
           .broker_defaults = broker.config().broker_defaults};
+}
+
+metadata::BrokerAbilities AbilitiesOf(const BrokerConfig& config) {
+  return {.metadata_version = metadata::kFormatVersion,
+          .batch_bytes_max = config.journal.EntryBytesMax()};
+}
+
+Freshness::Environment FreshnessEnvironmentOf(Broker& broker, const ClusterMembership& membership) {
+  auto ask = [&broker](Instant deadline, Done<Index> done) {
+    broker.controller().Ask(
+        CallKind::kConfirmedIndex, Slice(), deadline,
+        [done = std::move(done)](Result<Slice> answer) mutable {
+          done(answer ? DecodePayload<Index>(answer->bytes()) : std::unexpected(answer.error()));
+        });
+  };
+  return {.loop = broker.loop(),
+          .image = [&broker] { return broker.Image(); },
+          .registered = [&membership] { return membership.registered(); },
+          .ask = ask};
+}
+
+std::unique_ptr<Joiner> MakeJoiner(Broker& broker, Log& log, const PeerAdmission& peers,
+                                   MetadataReplica& replica) {
+  const auto image = [&broker] { return broker.Image(); };
+  const auto introduce = [&broker](const Slice& registration, Done<Slice> done) {
+    broker.controller().Ask(CallKind::kRegister, registration,
+                            broker.loop().Now() + std::chrono::seconds(1), std::move(done));
+  };
+  Joiner::Serve(broker.groups().calls(), image);
+  Joiner::ServeStrangers(broker.groups().calls(),
+                         {.image = image,
+                          .is_named = [&peers](BrokerId id) { return peers.IsNamed(id); },
+                          .introduce = introduce});
+  const BrokerConfig& config = broker.config();
+  const metadata::Statement statement{.records = {config.self}, .abilities = AbilitiesOf(config)};
+  return std::make_unique<Joiner>(Joiner::Environment{
+      broker.loop(), log, broker.groups(), config.self.broker, config.self.directory,
+      Slice::CopyOf(metadata::EncodeStatement(statement)),
+      metadata::CommandThatLetsIn(config.identity),
+      [&replica](raft::ReplicaId id) { replica.JoinAs(id); }});
 }
 
 // Identity and ballast stay unmonitored: a failure ends the start, or discards the file.

@@ -13,7 +13,7 @@
 #include "broker/mirror/mirrors.h"
 #include "broker/model/delegation_secret.h"
 #include "broker/node/broker.h"
-#include "broker/node/disk_parts.h"
+#include "broker/node/repair_parts.h"
 #include "broker/replicas/deletion_guard.h"
 #include "metadata/configs/live_configs.h"
 
@@ -226,11 +226,11 @@ WarningLines NetworkThreadStalled(Broker& broker) {
 }
 
 WarningLines DataDirOffline(Broker& broker) {
-  return broker.disk_parts().DescribeOffline();
+  return broker.repair_parts().disks.DescribeOffline();
 }
 
 WarningLines DataDirLow(Broker& broker) {
-  return broker.disk_parts().DescribeLow();
+  return broker.repair_parts().disks.DescribeLow();
 }
 
 // The topics of groups and transactions are created on first use, and are blocked as well.
@@ -270,9 +270,8 @@ HealthWarnings BrokersUnfit(Broker& broker) {
 
 template <metadata::ObstacleKind kKind>
 WarningLines BalancerObstacles(Broker& broker) {
-  if (broker.balancer() == nullptr) return {};
   WarningLines out;
-  for (const BalanceWarning& each : broker.balancer()->warnings()) {
+  for (const BalanceWarning& each : broker.repair_parts().balancer.warnings()) {
     if (each.kind == kKind) out.push_back(each.text);
   }
   return out;
@@ -368,7 +367,7 @@ void CollectDiskAndFitness(admin::MetricsText& out, Broker& broker) {
     out.Gauge("kronika_disk_free_inodes", space->free_inodes,
               "Inodes available in the data directory.");
   }
-  broker.disk_parts().Collect(out);
+  broker.repair_parts().disks.Collect(out);
   out.Family({"kronika_disk_shortage", admin::MetricType::kGauge,
               "1 while writes are waiting for room on the data directory's disk, by resource."});
   const auto& shortage = broker.fitness().shortage();

@@ -8,7 +8,7 @@
 
 #include "base/planted.h"
 #include "metadata/image/directory_claim.h"
-#include "metadata/image/format_version.h"
+#include "metadata/image/migration.h"
 
 namespace kronika::broker {
 namespace {
@@ -28,18 +28,10 @@ std::string FindMissingJournal(const JournalSet& set, const wal::JournalOptions&
 
 }  // namespace
 
-std::string DescribeTooOldForShards(std::uint32_t version) {
-  return fmt::format(
-      "shards need metadata version {}, but the cluster has {}; run `kronika cluster upgrade`, and "
-      "restart this broker with `shards` set",
-      metadata::kVersionOfShards, version);
-}
-
 void JournalStart::Run(Done<std::vector<wal::OpenedJournal>> done) {
   done_ = std::move(done);
   const StoredState& stored = environment_.stored;
-  const bool has_shards = stored.journal_set().shards > 0 && stored.image() &&
-                          stored.image()->image->format_version >= metadata::kVersionOfShards;
+  const bool has_shards = stored.journal_set().shards > 0;
   if (stored.journal_set() == JournalSet() || !environment_.identity.journal_begun)
     return ChooseSet();
   // Opening a journal would create its folder, into which the missing one might then be moved.
@@ -62,7 +54,7 @@ Done<void> JournalStart::Then(void (JournalStart::*next)()) {
       [this, next](const Status& status) { status ? (this->*next)() : Fail(status.error()); });
 }
 
-// Commit 046486f does not note that it has begun a journal, and its starts have no nonce.
+// Release 0.1.0 does not note that it has begun a journal, and its starts have no nonce.
 bool JournalStart::IsNewDirectory() const {
   const metadata::Identity& identity = environment_.identity;
   return !identity.journal_begun && environment_.stored.is_empty() &&
@@ -83,12 +75,12 @@ void JournalStart::ChooseSet() {
     return environment_.seams.kv.Apply(std::move(batch), Durability::kSynced,
                                        Then(&JournalStart::ReloadSet));
   }
-  if (!stored.image() || stored.image()->replica.empty() || stored.image()->carried_out)
+  // Before the migration, the previous release may still have to open these journals.
+  if (!stored.image() || stored.image()->replica.empty() || stored.image()->carried_out ||
+      stored.image()->image->format_version < metadata::kOldestServedVersion)
     return KeepCount(wanted, fmt::format("it needs a checkpoint of metadata version {} or later; "
-                                         "restart it once the cluster has that version",
-                                         metadata::kVersionOfShards));
-  if (stored.image()->image->format_version < metadata::kVersionOfShards)
-    return KeepCount(wanted, DescribeTooOldForShards(stored.image()->image->format_version));
+                                         "restart it once it serves clients",
+                                         metadata::kOldestServedVersion));
   const RecoveredReplicas& replicas = environment_.stored.replicas();
   const metadata::Image& image = *stored.image()->image;
   if (HasGroupBeyond(replicas.manifests, image) || HasGroupBeyond(replicas.fenced, image))

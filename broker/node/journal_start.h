@@ -67,7 +67,4 @@ class JournalStart {
   Scope scope_{environment_.seams.loop};
 };
 
-// Why a broker cannot have shards in a cluster of that metadata version.
-std::string DescribeTooOldForShards(std::uint32_t version);
-
 }  // namespace kronika::broker

@@ -2,14 +2,17 @@
 #include "broker/node/peer_handshake.h"
 
 #include "broker/membership/peer_guard.h"
-#include "broker/membership/refusal_texts.h"
 #include "broker/recovery/survivor.h"
 
 namespace kronika::broker {
 
 raft::PeerHello PeerHandshake::Hello() const {
   raft::PeerHello hello = HelloOf(environment_.self, environment_.cluster);
-  if (const auto image = environment_.image()) hello.generation = image->generation;
+  const metadata::ImagePtr image = environment_.image();
+  if (image) hello.generation = image->generation;
+  hello.metadata_version = image ? image->format_version : 0;
+  if (const auto& logged = environment_.migration_wait.logged())
+    hello.metadata_end = logged->applied.value;
   if (!parts_) return hello;
   if (const raft::Group* metadata = parts_->groups.Find(kMetadataGroup))
     hello.metadata_end = metadata->status().last.value;
@@ -22,9 +25,11 @@ raft::PeerHello PeerHandshake::Hello() const {
 }
 
 raft::HelloVerdict PeerHandshake::CheckHello(const raft::PeerHello& peer) {
+  const bool is_same_cluster =
+      raft::OfSameCluster(peer, HelloOf(environment_.self, environment_.cluster));
+  if (is_same_cluster) environment_.migration_wait.OnHello(peer);
   if (!parts_) return Fail(ErrorCode::kUnavailable, "starting");
-  if (!raft::OfSameCluster(peer, HelloOf(environment_.self, environment_.cluster)))
-    return parts_->peer_admission.guard().Check(peer);
+  if (!is_same_cluster) return parts_->peer_admission.guard().Check(peer);
   raft::HelloVerdict verdict = parts_->survivor.CheckHello(peer);
   const metadata::Broker* known = environment_.image()->FindBroker(peer.broker);
   const bool gone = known && known->state == metadata::BrokerState::kGone;
@@ -33,9 +38,8 @@ raft::HelloVerdict PeerHandshake::CheckHello(const raft::PeerHello& peer) {
   return verdict;
 }
 
-void PeerHandshake::OnRefused(BrokerId by, const raft::Refusal& told) {
+void PeerHandshake::OnRefused(BrokerId by, const raft::Refusal& refusal) {
   if (!parts_) return;
-  const raft::Refusal refusal = WithCode(told, environment_.self.broker);
   const std::string& why = refusal.error.text;
   if (parts_->survivor.TakeRefusal(by, refusal)) return;
   if (refusal.code == raft::RefusalCode::kDecommissioned) return OnDecommissioned(why);

@@ -1,7 +1,7 @@
 // PeerHandshake: this broker's side of the hello that opens each connection between brokers. It
 // introduces this broker, accepts or rejects a peer (safety rule D-8), and acts on a rejection.
 //
-// On the broker's loop; called by the transport, also while the broker is still starting.
+// On the main loop; called by the transport, also while the broker is still starting.
 #pragma once
 
 #include <functional>
@@ -12,6 +12,7 @@
 #include "broker/membership/broker_lifecycle.h"
 #include "broker/membership/membership.h"
 #include "broker/membership/metadata_replica.h"
+#include "broker/membership/migration_wait.h"
 #include "broker/membership/peer_admission.h"
 
 namespace kronika::broker {
@@ -24,6 +25,7 @@ class PeerHandshake {
     const metadata::BrokerRegistered& self;
     Uuid cluster;
     std::function<metadata::ImagePtr()> image;  // null until the metadata is loaded
+    MigrationWait& migration_wait;
   };
   struct Parts {
     Loop& loop;
@@ -48,7 +50,7 @@ class PeerHandshake {
   // kUnavailable while this broker starts: the peer tries again.
   raft::HelloVerdict CheckHello(const raft::PeerHello& peer);
   // Another broker of this cluster has rejected this one's hello.
-  void OnRefused(BrokerId by, const raft::Refusal& told);
+  void OnRefused(BrokerId by, const raft::Refusal& refusal);
 
  private:
   void OnDecommissioned(const std::string& why);

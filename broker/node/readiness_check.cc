@@ -3,11 +3,11 @@
 
 #include <utility>
 
-#include "broker/membership/refusal_texts.h"
 #include "broker/recovery/survivor.h"
 #include "broker/shard/shards.h"
 #include "metadata/identity/additions.h"
 #include "metadata/image/directory_claim.h"
+#include "metadata/image/migration.h"
 
 namespace kronika::broker {
 
@@ -32,6 +32,7 @@ std::string ReadinessCheck::UnreachedPeers() const {
 }
 
 std::string ReadinessCheck::NotReadyReason() {
+  if (std::string waits = migration_wait_.Reason(); !waits.empty()) return waits;
   if (!parts_) return "recovering from disk";
   if (parts_->lifecycle.decommissioned()) return metadata::DecommissionedText(parts_->self);
   if (std::string held = parts_->survivor.WhyHeld(); !held.empty()) return held;
@@ -46,6 +47,13 @@ std::string ReadinessCheck::NotReadyReason() {
     return with_peers("the data directory is new: waiting for a majority of the initial voters");
   if (parts_->metadata_replica.joining())
     return with_peers("waiting to join: " + metadata::CommandThatLetsIn(parts_->identity));
+  if (const auto& image = parts_->metadata_replica.machine().image();
+      metadata::NeedsMigration(*image)) {
+    return with_peers(fmt::format(
+        "waiting for quorum to migrate the cluster from metadata version {} to {}: "
+        "stop every broker that runs an older release, and start this one on a majority",
+        image->format_version, metadata::kOldestServedVersion));
+  }
   if (parts_->controller() == kNoBroker)
     return with_peers("waiting for quorum: the metadata group has no leader");
   if (!parts_->membership.registered()) return with_peers("not registered yet");

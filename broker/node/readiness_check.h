@@ -1,6 +1,6 @@
 // ReadinessCheck: decides whether a broker may serve clients, and explains why not.
 //
-// On the broker's loop. The daemon polls it before it opens the client ports; /readyz reports it.
+// On the main loop. The daemon polls it before it opens the client ports; /readyz reports it.
 #pragma once
 
 #include <functional>
@@ -13,6 +13,7 @@
 #include "broker/membership/broker_lifecycle.h"
 #include "broker/membership/membership.h"
 #include "broker/membership/metadata_replica.h"
+#include "broker/membership/migration_wait.h"
 
 namespace kronika::broker {
 
@@ -36,6 +37,8 @@ class ReadinessCheck {
     const Shards& shards;
   };
 
+  explicit ReadinessCheck(const MigrationWait& migration_wait) : migration_wait_(migration_wait) {}
+
   // The broker has recovered from its disk.
   void OnStarted(const Parts& parts) { parts_.emplace(parts); }
 
@@ -48,6 +51,7 @@ class ReadinessCheck {
   std::string UnreachedPeers() const;
 
  private:
+  const MigrationWait& migration_wait_;
   std::optional<Parts> parts_;
   std::optional<LeaderWait> leader_wait_;
 };

@@ -45,7 +45,6 @@ void GoAboveAllSeen(Image& next, const Survivors& survivors) {
 
 // Safety rule M8 also covers topics that only a discarded history had.
 void RetireDiscardedIds(Image& next, const Survivors& survivors) {
-  if (next.format_version < metadata::kVersionOfMirrors) return;
   const auto retire = [&](const Uuid& id, const auto&) {
     if (!next.topics.Find(id) && !next.spent_topic_ids.Find(id))
       next.spent_topic_ids.Set(id, RecoveredAt(next));

@@ -8,12 +8,10 @@
 #include <utility>
 
 #include "base/planted.h"
-#include "broker/membership/refusal_texts.h"
 #include "broker/model/display_name.h"
 #include "broker/model/store_keys.h"
 #include "broker/recovery/next_image.h"
 #include "metadata/image/directory_claim.h"
-#include "metadata/image/format_version.h"
 #include "metadata/store/state_machine.h"
 #include "raft/group_manager.h"
 
@@ -162,8 +160,7 @@ void Survivor::NoteHeld(const raft::PeerHello& peer) {
   const std::string key = fmt::format("{}{}", kHeldPeerPrefix, peer.broker.value);
   if (peer.held) {
     held_peers_.insert(peer.broker);
-    if (environment_.machine.image()->format_version >= metadata::kVersionOfScrubRecords)
-      batch.Put(key, "");
+    batch.Put(key, "");
     environment_.log.Error(
         "broker {} is quarantined: its log diverges from the cluster's, and it may have the only "
         "copy of some acknowledged records. See \"An older copy was let in\" in "
@@ -173,8 +170,7 @@ void Survivor::NoteHeld(const raft::PeerHello& peer) {
     held_peers_.erase(peer.broker);
     batch.Delete(key);
   }
-  if (!batch.empty())
-    environment_.kv.Apply(std::move(batch), Durability::kSynced, [](const Status&) {});
+  environment_.kv.Apply(std::move(batch), Durability::kSynced, [](const Status&) {});
 }
 
 // A held broker that is switched off says no hello, and still has the records.
@@ -206,10 +202,13 @@ raft::HelloVerdict Survivor::CheckHello(const raft::PeerHello& peer) {
   if (hold_) return Fail(ErrorCode::kUnavailable, "held");
   if (!both_have_one || peer.generation == generation()) return CheckHistory(peer);
   if (later) {  // a trial on a copy must not stop the cluster that it was copied from
-    return std::unexpected(RecoveredFromACopy(
-        fmt::format("broker {} connected with generation {}, but its data directory is not the one "
-                    "registered in generation {}",
-                    peer.broker.value, peer.generation.value, generation().value)));
+    return std::unexpected(raft::Refusal(
+        {ErrorCode::kFenced,
+         fmt::format("a recovery was made from another data directory: broker {} connected with "
+                     "generation {}, but its data directory is not the one registered in "
+                     "generation {}",
+                     peer.broker.value, peer.generation.value, generation().value)},
+        raft::RefusalCode::kOtherRecovery));
   }
   const std::string advice =
       known && known->directory == peer.uuid
@@ -218,10 +217,16 @@ raft::HelloVerdict Survivor::CheckHello(const raft::PeerHello& peer) {
                 "it was excluded by the recovery. Move its data directory aside and bring it back "
                 "with `{}`",
                 metadata::ReplaceCommand(peer.broker));
-  return std::unexpected(
-      RecoveredAs(generation(), environment_.self.directory,
-                  fmt::format("but broker {} is still at generation {}: {}", peer.broker.value,
-                              peer.generation.value, advice)));
+  raft::Refusal refusal(
+      {ErrorCode::kFenced,
+       fmt::format("the cluster was recovered as generation {}, says directory {}, but broker {} "
+                   "is still at generation {}: {}",
+                   generation().value, environment_.self.directory.ToString(), peer.broker.value,
+                   peer.generation.value, advice)},
+      raft::RefusalCode::kRecovered);
+  refusal.generation = generation();
+  refusal.directory = environment_.self.directory;
+  return std::unexpected(std::move(refusal));
 }
 
 bool Survivor::TakeRefusal(BrokerId by, const raft::Refusal& why) {

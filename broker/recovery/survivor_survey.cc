@@ -5,25 +5,12 @@
 #include "broker/recovery/survivor.h"
 #include "metadata/controller/brokers/liveness.h"
 #include "metadata/store/codec.h"
+#include "metadata/store/logged_image.h"
 #include "metadata/store/state_machine.h"
 #include "raft/group_manager.h"
 
 namespace kronika::broker {
 namespace {
-
-// An entry that does not apply is void here as everywhere.
-metadata::ImagePtr WithAll(metadata::ImagePtr image, const std::vector<raft::Entry>& entries) {
-  for (const raft::Entry& entry : entries) {
-    if (entry.index <= image->applied) continue;
-    auto next = metadata::WithApplied(*image, entry.index);
-    if (entry.type == raft::EntryType::kData) {
-      if (const auto records = metadata::DecodeRecords(entry.payload.bytes()))
-        next = metadata::Apply(*image, entry.index, *records).value_or(next);
-    }
-    image = std::move(next);
-  }
-  return image;
-}
 
 // A survey leaves the broker, and no recovery keeps a token (safety rule K14).
 metadata::ImagePtr WithoutTokens(const metadata::Image& image) {
@@ -44,7 +31,8 @@ Uuid TopicOf(GroupId group, const metadata::Image& applied, const metadata::Imag
 metadata::ImagePtr Survivor::ImageOfLog() const {
   raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
   const metadata::ImagePtr& applied = environment_.machine.image();
-  return metadata ? WithAll(applied, metadata->applied().DurableUnapplied()) : applied;
+  return metadata ? metadata::WithEntries(applied, metadata->applied().DurableUnapplied())
+                  : applied;
 }
 
 void Survivor::Describe(Callback<Survey> done) {
@@ -86,7 +74,7 @@ Survey Survivor::JoinSurveys(std::vector<ShardSurvey> shards) const {
   if (metadata == nullptr) return out;
   const metadata::ImagePtr& applied = environment_.machine.image();
   const auto unapplied = metadata->applied().DurableUnapplied();
-  out.image = WithoutTokens(*WithAll(applied, unapplied));
+  out.image = WithoutTokens(*metadata::WithEntries(applied, unapplied));
   out.replicas.push_back(DescribeLog(*metadata, unapplied));
   for (ShardSurvey& shard : shards) {
     out.term_max = std::max(out.term_max, shard.term_max);

@@ -102,7 +102,6 @@ class Shard {
   struct Stored {
     ShardStartPlan replicas;
     metadata::ImagePtr image;
-    std::uint32_t stored_version = 0;  // of the image that the store held; 0: it had none
     wal::CheckpointMark mark;
     MainState state;
     bool is_held = false;  // recovery/survivor.h: it starts frozen

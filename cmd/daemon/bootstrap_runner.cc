@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <set>
 #include <utility>
 
 #include "base/disk/read_file.h"
@@ -13,6 +14,7 @@
 #include "cmd/daemon/peer_security.h"
 #include "cmd/daemon/process/signals.h"
 #include "metadata/identity/identity_file.h"
+#include "metadata/image/migration.h"
 #include "raft/wire/founding_nonce.h"
 
 namespace kronika::cmd {
@@ -92,6 +94,11 @@ class VoterExchange {
       bootstrap_.OnAnswer(answer);
       answered_ = true;
     };
+    const auto on_older = [this](BrokerId peer, raft::OlderSign sign) {
+      if (sign == raft::OlderSign::kHello && older_.insert(peer).second)
+        log_.Warn("bootstrap: an older release runs on broker {}, and {}", peer.value,
+                  metadata::kMigrationAdvice);
+    };
     auto started = raft::PeerTransport::Start(
         loop_, log_,
         {.listen_address = options_.peer_listener.Describe(),
@@ -100,7 +107,7 @@ class VoterExchange {
          .tls = PeerTlsOptionsOf(options_, cluster),
          .choice = TransportChoiceOf(options_.peer_transport),
          .only_own_user = [this] { return KeepsOtherUsersOut(options_, nullptr); }},
-        {.hello = [this] { return bootstrap_.Hello(); }, .polled = on_answer});
+        {.hello = [this] { return bootstrap_.Hello(); }, .polled = on_answer, .older = on_older});
     if (!started) return std::unexpected(std::move(started).error());
     transport_ = std::move(*started);
     for (const auto& peer : options_.cluster_peers)
@@ -124,6 +131,7 @@ class VoterExchange {
   AsioLoop& loop_;
   Log& log_;
   bool answered_ = false;
+  std::set<BrokerId> older_;
   std::string logged_;
   Instant logged_at_;
   std::unique_ptr<raft::PeerTransport> transport_;

@@ -210,7 +210,9 @@ Status Daemon::OpenPeers() {
        .check =
            [this](const raft::PeerHello& peer) { return broker_->handshake().CheckHello(peer); },
        .refused = [this](BrokerId by,
-                         const raft::Refusal& why) { broker_->handshake().OnRefused(by, why); }});
+                         const raft::Refusal& why) { broker_->handshake().OnRefused(by, why); },
+       .older = [this](BrokerId peer,
+                       raft::OlderSign sign) { broker_->migration_wait().OnOlder(peer, sign); }});
   if (!transport) return std::unexpected(std::move(transport).error());
   transport_ = std::move(*transport);
   if (const TlsReloader* files = transport_->tls_files()) server_->ReportOn(*files);
@@ -277,8 +279,7 @@ void Daemon::MakeBroker(const HostPort& peer_address) {
                             .on_decommissioned = [this] { StopServing(); },
                             .check_journal_ends = check_ends,
                             .on_disk_accepted = accept,
-                            .on_site_switch = std::bind_front(&Daemon::FollowSwitch, this),
-                            .restart = [this] { RestartNow(); }});
+                            .on_site_switch = std::bind_front(&Daemon::FollowSwitch, this)});
 }
 
 Status Daemon::HostServices() {

@@ -65,9 +65,7 @@ void JournalProgress::OpenFile() {
 }
 
 void JournalProgress::WriteNote() {
-  raft::JournalEnds ends = ends_();
-  // Earlier releases read one line, and may open a directory whose shards were never used.
-  while (ends.size() > 1 && ends.back() == 0) ends.pop_back();
+  const raft::JournalEnds ends = ends_();
   if (std::exchange(noted_, ends) == ends) return ScheduleNext({});
   std::string text;
   for (const std::uint64_t sequence : ends) text += EncodeJournalProgress(sequence);

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include "metadata/controller/controller.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::metadata {
 
@@ -30,15 +29,7 @@ Result<Records> RaiseFormatVersion(const ControllerView& view, std::uint32_t ver
         ErrorCode::kInvalidArgument,
         fmt::format("metadata version {} is not supported by all brokers: {}", version, missing));
   }
-  Records out{FormatVersionSet{.version = version}};
-  // Scripts of an existing cluster may rely on changes that the protection would refuse.
-  if (current < kVersionOfAccessConfigs && version >= kVersionOfAccessConfigs) {
-    out.emplace_back(ConfigSet{.scope = ConfigScope::kBroker,
-                               .subject = "",
-                               .name = std::string(kLockoutProtectionConfig),
-                               .value = "false"});
-  }
-  return out;
+  return Records{FormatVersionSet{.version = version}};
 }
 
 }  // namespace kronika::metadata

@@ -7,7 +7,6 @@
 
 #include "metadata/controller/refuse.h"
 #include "metadata/image/directory_claim.h"
-#include "metadata/image/format_version.h"
 
 namespace kronika::metadata {
 namespace {
@@ -79,8 +78,6 @@ Status CheckNewcomer(const FoundingText& text, BrokerId broker, const HostPort& 
 }
 
 Status CheckAddition(const ControllerView& view, BrokerId broker) {
-  KRONIKA_TRY(NeedsFormatVersion(view.image, kVersionOfGrowth));
-  KRONIKA_TRY(CheckIdSupported(view.image, broker));
   const Broker* known = view.image.FindBroker(broker);
   const bool is_there = known && known->state != BrokerState::kGone;
   return is_there ? Status() : CheckNewId(view.image, broker);

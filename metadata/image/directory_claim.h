@@ -32,7 +32,7 @@ struct DirectoryClaim {
   std::uint64_t format_nonce = 0;
   std::uint64_t boot_epoch = 0;
   std::uint64_t process_nonce = 0;
-  raft::Lives lives{};   // empty: an older program's, judged by the boot epoch alone
+  raft::Lives lives{};   // empty in a stored record, which is judged by its boot epoch alone
   Index metadata_end{};  // how far its metadata log reaches; 0: it has none, or nobody said
 };
 
@@ -50,8 +50,7 @@ std::string ReplaceWith(BrokerId broker, const Uuid& directory);
 // The sentence for a directory of which a part is gone; `what` is missing.
 std::string MissingPart(std::string_view what, BrokerId broker);
 
-// The refusal of a broker that was decommissioned. One of an earlier release knows its end by
-// these very words, and so does deploy/cluster.sh: they stay.
+// The refusal of a broker that was decommissioned.
 std::string DecommissionedText(BrokerId broker);
 
 // The refusal of a directory that another broker has, which may be alive: nothing is to be emptied.

@@ -428,8 +428,7 @@ Result<Statement> DecodeStatement(Bytes bytes) {
   wire::Batch batch;
   if (!Parse(batch, bytes)) return Corrupt("a batch of metadata records");
   Statement out;
-  out.abilities.metadata_version = std::max(batch.known_version(), 1U);
-  if (batch.batch_bytes_max() > 0) out.abilities.batch_bytes_max = batch.batch_bytes_max();
+  out.abilities = {batch.known_version(), batch.batch_bytes_max()};
   for (const auto& record : batch.records()) KRONIKA_TRY(TakeRecord(record, out.records));
   return out;
 }

@@ -15,10 +15,9 @@ namespace {
 using metadata::Put;
 using metadata::Take;
 
-// Of the state in the store and in installs. The second is the first's form, and keeps programs out
-// that would take an image of a later metadata version for one that they know.
-constexpr std::uint32_t kStateLayout = 1;
-constexpr std::uint32_t kStateLayoutOfVersions = 2;
+// Of the state in the store and in installs. Release 0.1.0 wrote the same fields as layout 1.
+constexpr std::uint32_t kFirstStateLayout = 1;
+constexpr std::uint32_t kStateLayout = 2;
 // Of a cluster that was recovered. It keeps programs out that would mix generations.
 constexpr std::uint32_t kStateLayoutOfGenerations = 3;
 
@@ -54,7 +53,7 @@ bool Take(const wire::Members& in, GroupMembers& members) {
 
 std::string EncodeState(const Image& image) {
   wire::ImageState state;
-  state.set_layout(image.format_version > 1 ? kStateLayoutOfVersions : kStateLayout);
+  state.set_layout(kStateLayout);
   if (image.generation != Generation{1}) {
     state.set_layout(kStateLayoutOfGenerations);
     state.set_generation(image.generation.value);
@@ -81,7 +80,7 @@ Status DecodeState(Bytes bytes, Image& image) {
   wire::ImageState state;
   if (!Parse(state, bytes) || !Take(state.cluster(), image.cluster))
     return Corrupt("the metadata state");
-  if (state.layout() < kStateLayout || state.layout() > kStateLayoutOfGenerations) {
+  if (state.layout() < kFirstStateLayout || state.layout() > kStateLayoutOfGenerations) {
     return Fail(
         ErrorCode::kUnsupported,
         fmt::format("metadata layout {} is not supported by this release: upgrade this broker",

@@ -93,6 +93,7 @@ std::string EncodeHello(const PeerHello& self, Lane lane, const std::optional<Re
   hello.set_held_as_copy(self.held_as_copy);
   hello.set_bootstrap(self.bootstrap);
   hello.set_loops(static_cast<std::uint32_t>(self.shards + 1));
+  if (self.metadata_version) hello.set_metadata_version(*self.metadata_version);
   hello.set_checksum(ChecksumOf(hello));
   return hello.SerializeAsString();
 }
@@ -137,6 +138,7 @@ Result<DecodedHello> DecodeHello(const Slice& bytes) {
   out.peer.held_as_copy = hello.held_as_copy();
   out.peer.bootstrap = hello.bootstrap();
   if (hello.loops() > 0) out.peer.shards = hello.loops() - 1;
+  if (hello.has_metadata_version()) out.peer.metadata_version = hello.metadata_version();
   out.is_older = hello.loops() == 0 && hello.bootstrap().empty();
   if (!hello.refusal().empty()) out.refusal = GetRefusal(hello);
   return out;

@@ -45,6 +45,8 @@ struct PeerHello {
   // The record of a broker that is not formatted yet. It is answered, but gets no stream.
   std::string bootstrap{};
   std::size_t shards = 0;  // beside the main one
+  // Of its image. None: release 0.5.0, which does not migrate a cluster by itself.
+  std::optional<std::uint32_t> metadata_version = std::nullopt;
 };
 
 // By cluster id and founding nonce.

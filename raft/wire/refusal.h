@@ -1,7 +1,6 @@
 // Refusal: why a broker does not take another one's hello. Values only.
 //
-// The refused broker acts on the code and the fields; the text is for people, and for brokers of
-// earlier releases (broker/membership/refusal_texts.h).
+// The refused broker acts on the code and the fields; the text is for people.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +14,6 @@ namespace kronika::raft {
 
 // The numbers are on the wire. One that only later programs know counts as kOther.
 enum class RefusalCode : std::uint8_t {
-  kUnsaid = 0,          // of an earlier release: only the text tells
   kOther = 1,           // another cluster, a copy, a directory that is not let in
   kDecommissioned = 2,  // the refused broker is
   kRecovered = 3,       // as `generation`, without the refused broker, says `directory`

@@ -111,7 +111,8 @@ RECEIVERS = ("coordinator/share/dead_letter_calls.h", "coordinator/share/share_p
 # (pattern, the files in which it is a problem, those of them that are excepted, what to do instead).
 MAIN_LOOP_FOLDERS = tuple(f"broker/{folder}/" for folder in ("handlers", "console", "node", "admin", "kafka", "membership", "controller"))
 AROUND_MAILBOXES = (
-    (r"\bmain_shard\(\)", ("broker/", "services/", "cmd/"), ("broker/shard/shards.h", "broker/node/broker.cc", "broker/node/broker_parts.cc"),
+    (r"\bmain_shard\(\)", ("broker/", "services/", "cmd/"),
+     ("broker/shard/shards.h", "broker/node/broker.cc", "broker/node/broker_parts.cc", "broker/node/broker_start.cc"),
      "only the broker's start and its coordinators use the main shard directly: ask the shards through Sharded<T>"),
     (r"(?:\bgroups_(?:->|\.)|\benvironment_?\.groups\.|(?<!shard)\.groups\(\)\.)(?:Find\((?!(?:raft::)?kMetadataGroup\))|ForEach\()",
      MAIN_LOOP_FOLDERS, (), "the main loop's GroupManager may lack this group: ask its shard through Sharded<T>"),

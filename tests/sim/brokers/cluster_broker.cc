@@ -8,7 +8,7 @@
 #include "base/disk/error_policy.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/model/store_keys.h"
-#include "broker/node/disk_parts.h"
+#include "broker/node/repair_parts.h"
 #include "metadata/identity/identity_file.h"
 #include "tests/sim/brokers/metadata_filter.h"
 #include "tests/sim/oracles/cluster_promises.h"
@@ -239,8 +239,7 @@ void SimBroker::Run(const metadata::Identity& identity, Mailbox::Delay mailbox_d
                                 [promises](std::unique_ptr<raft::LogStore> store) {
                                   return std::make_unique<PromiseStore>(std::move(store), promises);
                                 },
-                            .on_decommissioned = [this] { StopListening(); },
-                            .restart = [this] { loop_->Post([this] { Kill(), Start(); }); }});
+                            .on_decommissioned = [this] { StopListening(); }});
   const auto learn = [this](const auto& other) {
     network_.Learn(id_, other.broker, other.peer.Describe(), raft::AddressFrom::kFounding);
   };
@@ -390,7 +389,7 @@ std::uint64_t SimBroker::returned() const {
 SimBroker::Repairs SimBroker::repairs() const {
   const bool counts = broker_ && broker_->started();
   Repairs out = repairs_before_;
-  if (counts) out.begun += broker_->repairs().begun();
+  if (counts) out.begun += broker_->repair_parts().replicas.begun();
   return out;
 }
 
@@ -400,7 +399,7 @@ void SimBroker::EndLife() {
   returned_before_ = returned();
   repairs_before_ = repairs();
   const bool was_started = broker_ && broker_->started();
-  if (const auto* offline = was_started ? broker_->disk_parts().repairs() : nullptr)
+  if (const auto* offline = was_started ? broker_->repair_parts().disks.repairs() : nullptr)
     repairs_before_.rebuilds_cut_short += offline->under_way();
   for (std::size_t id = 0; id <= 2 * further_.size(); ++id) LoopOf(id).Kill();
   if (port_) port_->Die();

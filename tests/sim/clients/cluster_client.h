@@ -41,9 +41,6 @@ struct ClientWorld {
   bool queues = false;        // share groups take the place of those
   bool tiers = false;  // old records are in a bucket; a fetch that awaits them may give nothing
   bool has_little_memory = false;  // so may a fetch that finds the brokers' memory in use
-  // The metadata version is too low for transactions, or share groups, and no raise is asked for.
-  bool before_upgrade = false;
-  bool before_share_groups = false;
   Log* log = nullptr;
 
   // Runs `next` after a pause in that range, by the seed.

@@ -177,7 +177,6 @@ void SimConsumer::HeartbeatFailed(Outcome outcome) {
 }
 
 void SimConsumer::TakeAnswer(Instant sent, const kafka::ConsumerGroupHeartbeatResponse& answer) {
-  if (world_.before_upgrade) Wrong("its heartbeat is taken before the upgrade");
   if (answer.member_epoch < life_.epoch) Wrong(fmt::format("told epoch {}", answer.member_epoch));
   if (answer.member_epoch != life_.epoch && world_.rng.Chance(0.2)) {
     ++life_.answers_lost;

@@ -5,13 +5,10 @@
 
 #include <algorithm>
 
-#include "metadata/image/format_version.h"
 #include "proto/kafka/create_topics.h"
 #include "proto/kafka/delete_topics.h"
-#include "proto/kafka/features.h"
 #include "proto/kafka/list_transactions.h"
 #include "proto/kafka/produce.h"
-#include "proto/kafka/update_features.h"
 #include "wal/record_builder.h"
 
 namespace kronika::sim {
@@ -50,7 +47,6 @@ std::vector<std::string> TransactionLoad::RequiredCounts() {
           "installs",
           "broker replaced",
           "topics deleted under transactions",
-          "metadata version raised",
           "partitions released",
           "heartbeats repeated",
           "commits with an older epoch",
@@ -67,7 +63,6 @@ void TransactionLoad::Start() {
   }
   StartWriters();
   if (!world_.queues && !world_.tiers) StartConsumers();
-  if (world_.before_upgrade) world_.After(1000, 6000, [this] { RaiseVersion(); });
 }
 
 void TransactionLoad::StartWriters() {
@@ -134,18 +129,6 @@ void TransactionLoad::Delete(const TransactionalLog& log) {
                                               world_.Count("topics deleted under transactions");
                                             world_.After(0, 300, [this, &log] { Create(log); });
                                           });
-}
-
-void TransactionLoad::RaiseVersion() {
-  world_.before_upgrade = false;
-  kafka::UpdateFeaturesRequest request;
-  request.timeout_ms = kRequestMs;
-  request.feature_updates.push_back({.feature = kafka::kMetadataVersionFeature,
-                                     .max_version_level = metadata::kVersionOfTransactions});
-  admin_.Send<kafka::UpdateFeaturesRequest>({{}, request, 2}, [this](Outcome outcome, const auto&) {
-    if (outcome.ok()) return world_.Count("metadata version raised");
-    world_.After(100, 300, [this] { RaiseVersion(); });
-  });
 }
 
 TransactionalProducer& TransactionLoad::NewProducer(bool second_version) {

@@ -1,5 +1,5 @@
 // TransactionLoad: the topics, writers, readers and consumer groups of `kronika-sim transactions`,
-// and the operator who raises the metadata version and deletes a topic again and again.
+// and the operator who deletes a topic again and again.
 //
 // One thread, on the clients' loop. It is destroyed only when that loop runs no more.
 #pragma once
@@ -46,7 +46,6 @@ class TransactionLoad {
  private:
   void Create(const TransactionalLog& log);
   void Delete(const TransactionalLog& log);
-  void RaiseVersion();
   void StartWriters();
   void StartConsumers();
   void AwaitCoordinator(std::int32_t broker);

@@ -78,8 +78,6 @@ void TransactionalProducer::Init(const Then& then) {
         ready_ = outcome.ok();
         producer_ = {};
         if (!ready_) return then(false);
-        if (world_.before_upgrade)
-          world_.Violation("a transactional id is taken before the upgrade");
         TakeEpoch({answer.producer_id, answer.producer_epoch});
         oracle_.Granted(producer_, plan_.name);
         then(true);

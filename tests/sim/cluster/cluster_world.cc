@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "broker/scrub/shard/scrub_parts.h"
+#include "metadata/image/migration.h"
 #include "raft/snapshot/install_sender.h"
 #include "tests/sim/queues/queue_load.h"
 #include "wal/remote/download_cache.h"
@@ -28,6 +29,25 @@ std::string CheckOnceKnownDamageIsGone(SimCluster& cluster) {
   cluster.RunUntilTrue([&] { return std::ranges::none_of(cluster.brokers(), knows_of_damage); },
                        raft::kInstallPatience + seconds(35));
   return RunCheck(cluster);
+}
+
+// An old cluster migrates right after its founding. Brokers that lose their power in between start
+// from a log of the old version, or from one that ends with an uncommitted migration.
+void InterruptMigration(SimCluster& cluster) {
+  const auto has_old_version = [](const auto& each) {
+    return each->running() && metadata::NeedsMigration(*each->broker().Image());
+  };
+  for (int round = 0; round < 3; ++round) {
+    const auto is_due = [&] { return std::ranges::any_of(cluster.brokers(), has_old_version); };
+    if (!cluster.RunUntilTrue(is_due, seconds(10))) return;
+    cluster.RunFor(milliseconds(cluster.rng().Below(4)));
+    for (const auto& each : cluster.brokers()) {
+      if (cluster.rng().Chance(0.25)) continue;
+      cluster.LosePower(*each);
+      each->Start();
+    }
+    cluster.Count("migration interrupted");
+  }
 }
 
 }  // namespace
@@ -77,6 +97,8 @@ void ClusterWorld::StopClientsAndOracles() {
 
 bool ClusterWorld::StartAndCreateTopics() {
   for (auto& broker : cluster_.brokers()) broker->Start();
+  if (cluster_.scenario().founding_version < metadata::kOldestServedVersion)
+    InterruptMigration(cluster_);
   const auto ready = [this] { return std::ranges::all_of(cluster_.brokers(), &SimBroker::ready); };
   if (!cluster_.RunUntilTrue(ready, seconds(20))) {
     cluster_.Violation("the cluster did not start within 20 s:" + cluster_.DescribeBrokers());

@@ -82,9 +82,7 @@ FaultSchedule::FaultSchedule(SimCluster& cluster, Drainer& drainer, Corruption& 
       faults_(FaultsOf(cluster.scenario(), drainer, corruption)),
       aimed_faults_(cluster.queues() ? QueueFaults() : TransactionFaults()) {
   const Scenario& scenario = cluster.scenario();
-  // A fault that aims at share groups would wait in peace for the upgrade.
-  if (scenario.workload == Workload::kPlain || scenario.tiers || scenario.upgrades_to_queues)
-    return;
+  if (scenario.workload == Workload::kPlain || scenario.tiers) return;
   // The classes take turns, shifted each time round so that each meets every kind of cluster.
   const std::size_t classes = aimed_faults_.size();
   first_fault_ = &aimed_faults_[(scenario.seed + scenario.seed / classes) % classes];

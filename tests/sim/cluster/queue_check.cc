@@ -110,8 +110,6 @@ void QueueCheck::Compare(SimBroker& broker, const broker::ReplicaLog& replica,
     return fmt::format("{}-{} at index {} on broker {}", topic.name, partition, applied.value,
                        broker.id().value);
   };
-  if (load_.world().before_share_groups && state != broker::ShareState{})
-    return cluster_.Violation(where() + " has share groups before the upgrade");
   if (const auto known = history.states.find(applied); known != history.states.end()) {
     cluster_.Count("share states compared");
     if (known->second.state == state) return;

@@ -1,7 +1,7 @@
 // QueueCheck: looks into the brokers of `kronika-sim queues`, all the while and in the end.
 //
-// One thread. 1. Replicas with one applied index have equal states of share groups, and before the
-// upgrade none. 2. The oracle hears which records they take for done. 3. In the end every queue is
+// One thread. 1. Replicas with one applied index have equal states of share groups.
+// 2. The oracle hears which records they take for done. 3. In the end every queue is
 // done up to the end of its log, and the oracle hears of every dead letter.
 #pragma once
 

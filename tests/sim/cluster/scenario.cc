@@ -18,13 +18,6 @@ Scenario CompleteByNumber(Scenario out) {
   const bool may_resize = !out.tiers || seed % 8 < 4;
   if (may_resize && seed % 4 < (out.balances ? 3 : 1)) out.newcomers = 2;
   if (may_resize && seed % 4 == 3) ++out.founders;
-
-  out.upgrades_to_queues = out.workload == Workload::kQueues && seed % 7 == 1;
-  out.upgrades_to_tiering = out.tiers && seed % 7 == 3;
-  if (out.workload == Workload::kTransactions && !out.tiers && seed % 5 == 1)
-    out.founding_version = metadata::kVersionOfTransactions - 1;
-  if (out.upgrades_to_queues) out.founding_version = metadata::kVersionOfShareGroups - 1;
-  if (out.upgrades_to_tiering) out.founding_version = metadata::kVersionOfTiering - 1;
   return out;
 }
 

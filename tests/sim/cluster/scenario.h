@@ -35,13 +35,10 @@ struct Scenario {
   bool jumps_clocks = false;       // beside every second fault
   // The faults begin when a catalog has nearly 256 extents, which takes a minute.
   bool has_long_catalogs = false;
-  std::size_t founders = kBrokersThatStay;  // a fourth one leaves
-  std::size_t newcomers = 0;                // brokers that join
-  std::int32_t first_id = 1;                // the brokers have consecutive ids
-  std::uint32_t founding_version = metadata::kFormatVersion;
-  // The operator of that feature raises the metadata version.
-  bool upgrades_to_queues = false;
-  bool upgrades_to_tiering = false;
+  std::size_t founders = kBrokersThatStay;                    // a fourth one leaves
+  std::size_t newcomers = 0;                                  // brokers that join
+  std::int32_t first_id = 1;                                  // the brokers have consecutive ids
+  std::uint32_t founding_version = metadata::kFormatVersion;  // below 17, the cluster migrates
   std::function<std::unique_ptr<broker::MirrorSource>(Loop&)> connect_to_source = nullptr;
 
   // The broker that comes back at other addresses.

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/image/format_version.h"
 #include "tests/sim/queues/queue_load.h"
 
 namespace kronika::sim {
@@ -100,8 +99,6 @@ SimCluster::SimCluster(const Scenario& scenario, SeedArguments::Log log)
                   .queues = workload == Workload::kQueues,
                   .tiers = scenario_.tiers,
                   .has_little_memory = scenario_.has_little_memory,
-                  .before_upgrade = plan_.founding_version < metadata::kVersionOfTransactions,
-                  .before_share_groups = scenario_.upgrades_to_queues,
                   .log = &log_});
   if (workload == Workload::kQueues)
     queues_ = std::make_unique<QueueLoad>(load_->world(), *load_->transactions());

@@ -7,11 +7,8 @@
 
 #include "broker/bucket/bucket_parts.h"
 #include "broker/rpc/operations.h"
-#include "metadata/image/format_version.h"
 #include "metadata/store/codec.h"
 #include "proto/controller.pb.h"
-#include "proto/kafka/features.h"
-#include "proto/kafka/update_features.h"
 
 namespace kronika::sim {
 
@@ -65,10 +62,7 @@ bool ClaimThrough(SimCluster& cluster, SimBroker& asked) {
 }
 
 TierFaults::TierFaults(SimCluster& cluster, TierCheck& check)
-    : cluster_(cluster),
-      check_(check),
-      operator_(cluster.load().world(), "storage-operator"),
-      upgraded_(!cluster.scenario().upgrades_to_tiering) {}
+    : cluster_(cluster), check_(check), operator_(cluster.load().world(), "storage-operator") {}
 
 std::set<std::string> TierFaults::RequiredCounts() {
   std::set<std::string> out = {"uploads",
@@ -87,7 +81,6 @@ std::set<std::string> TierFaults::RequiredCounts() {
                                "uploads over full disks",
                                "foreign marks",
                                "claims",
-                               "metadata version raised",
                                "installs",
                                "broker replaced",
                                "moves begun",
@@ -98,33 +91,15 @@ std::set<std::string> TierFaults::RequiredCounts() {
 }
 
 void TierFaults::Start() {
-  if (!upgraded_)
-    operator_.After(milliseconds(1000 + cluster_.rng().Below(5000)), [this] { RaiseVersion(); });
   if (cluster_.scenario().has_long_catalogs)
     PollUntil(cluster_, [this] { return check_.extents() > 250; }, seconds(120));
-}
-
-void TierFaults::RaiseVersion() {
-  if (check_.extents() > 0 && !raise_asked_)
-    cluster_.Violation("an extent was committed before the metadata version was raised");
-  raise_asked_ = true;
-  kafka::UpdateFeaturesRequest request;
-  request.timeout_ms = 1000;
-  request.feature_updates.push_back({.feature = kafka::kMetadataVersionFeature,
-                                     .max_version_level = metadata::kVersionOfTiering});
-  auto answered = [this](const Result<kafka::UpdateFeaturesResponse>& answer) {
-    upgraded_ = answer && answer->error_code == kafka::KafkaError::kNone;
-    if (upgraded_) return cluster_.Count("metadata version raised");
-    operator_.After(milliseconds(200), [this] { RaiseVersion(); });
-  };
-  operator_.Ask(operator_.world().AnyBroker(), request, 2, answered);
 }
 
 void TierFaults::InjectNext() {
   Rng& rng = cluster_.rng();
   cluster_.bucket().Heal();
   if (dispute_ == Dispute::kOpen && rng.Chance(0.5)) Claim();
-  const bool uploads = upgraded_ && dispute_ != Dispute::kOpen && check_.extents() > 0;
+  const bool uploads = dispute_ != Dispute::kOpen && check_.extents() > 0;
   if (uploads && rng.Chance(0.08) && StopStoreWhileSound(cluster_))
     cluster_.Count("store of a sound cluster is away");
   if (uploads && dispute_ == Dispute::kNone && rng.Chance(0.1)) PutForeignMark();

@@ -1,5 +1,5 @@
-// TierFaults: what happens to the bucket of `kronika-sim tiering`, and its operator, who raises the
-// metadata version and claims the bucket.
+// TierFaults: what happens to the bucket of `kronika-sim tiering`, and its operator, who claims
+// the bucket.
 //
 // One thread. A fault of the store lasts through the cluster's next one: SimCluster::HealFaults
 // does not end it. So whatever that fault awaits has to come without the store (safety rule S6).
@@ -29,15 +29,12 @@ class TierFaults {
  private:
   enum class Dispute { kNone, kOpen, kClaimed };
 
-  void RaiseVersion();
   void PutForeignMark();
   void Claim();
 
   SimCluster& cluster_;
   TierCheck& check_;
   SimClient operator_;
-  bool upgraded_;
-  bool raise_asked_ = false;
   Dispute dispute_ = Dispute::kNone;
   Instant claim_due_;
 };

@@ -103,15 +103,13 @@ void AuditedLoad::SetConfigs(ConfigOwner owner, const char* name, const ConfigTe
   Insist(SetConfigsCall(owner, name, configs), then);
 }
 
-void AuditedLoad::RaiseMetadataVersion(std::function<void()> then) {
+void AuditedLoad::RaiseMetadataVersion() {
   kafka::UpdateFeaturesRequest request;
   request.timeout_ms = kAuditedRequestMs;
   request.feature_updates.push_back(
       {.feature = kafka::kMetadataVersionFeature, .max_version_level = metadata::kFormatVersion});
-  Insist<kafka::UpdateFeaturesRequest>({{}, request, 2}, [this, then = std::move(then)] {
-    world_.Count("metadata version raised");
-    then();
-  });
+  Insist<kafka::UpdateFeaturesRequest>({{}, request, 2},
+                                       [this] { world_.Count("metadata version raised"); });
 }
 
 void AuditedLoad::StartWriter(const char* topic) {

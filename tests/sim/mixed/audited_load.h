@@ -52,7 +52,7 @@ class AuditedLoad {
   // These two repeat it in the background.
   void SetConfigs(ConfigOwner owner, const char* name, const ConfigTexts& configs,
                   const Then& then);
-  void RaiseMetadataVersion(std::function<void()> then);
+  void RaiseMetadataVersion();
 
   // Gives the topic a ledger.
   void StartWriter(const char* topic);

@@ -7,6 +7,8 @@
 #include <optional>
 #include <string_view>
 
+#include "metadata/image/migration.h"
+
 namespace kronika::sim {
 
 namespace {
@@ -110,7 +112,7 @@ void Features::MakeScenario(Rng& rng) {
   if (Has(Feature::kResizing) && !grows) ++scenario_.founders;
   if (Has(Feature::kUpgrade))
     scenario_.founding_version =
-        rng.Chance(0.5) ? metadata::kVersionOfTiering - 1 : metadata::kVersionOfTiering;
+        rng.Chance(0.5) ? metadata::kVersionOfTiering : metadata::kOldestServedVersion;
   if (!Has(Feature::kUpgrade) && scenario_.seed % 13 < 4) scenario_.first_id = 0;
 }
 

@@ -41,8 +41,6 @@ void MirrorOperator::Step() {
                                                       .bytes_per_second = bytes_per_second_,
                                                       .replication_factor = 3}});
   }
-  if (image->format_version < metadata::kVersionOfMirrors)
-    world_.Violation("a mirror link exists before its metadata version");
   for (const auto& topic : metadata::TopicsOfLink(*image, link->id)) CheckAdoption(*topic);
   paused_ = mode_ == Mode::kRandom && world_.rng.Chance(paused_ ? 0.8 : 0.015);
   if (link_end_) {

@@ -72,13 +72,6 @@ bool MixedCluster::HasLeftTheDisks(std::string_view topic, std::int64_t offset) 
   });
 }
 
-bool MixedCluster::AwaitsUpgrade() const {
-  return std::ranges::any_of(cluster.brokers(), [](const auto& each) {
-    const metadata::ImagePtr image = each->running() ? each->broker().Image() : nullptr;
-    return image && image->format_version != 0 && image->format_version < metadata::kFormatVersion;
-  });
-}
-
 bool MixedCluster::Expect(std::string_view what, std::chrono::seconds limit,
                           const std::function<bool()>& condition) {
   if (PollUntil(cluster, condition, limit)) return !cluster.Failed();

@@ -24,9 +24,6 @@ struct MixedCluster {
   SimBroker* LeaderOf(std::string_view topic) const;
   // Whether every replica has dropped the records below `offset` from its disk.
   bool HasLeftTheDisks(std::string_view topic, std::int64_t offset) const;
-  // Whether a running broker still has an earlier metadata version, and so refuses new features.
-  // `kronika cluster upgrade` returns only when none has.
-  bool AwaitsUpgrade() const;
   // Runs the cluster until `condition` holds; it is a violation if that takes longer than `limit`.
   bool Expect(std::string_view what, std::chrono::seconds limit,
               const std::function<bool()>& condition);

@@ -125,19 +125,14 @@ class MixedWorld {
     if (features_.Has(Feature::kStreamsGroup)) streams_.emplace(mixed_).Start();
     if (features_.Has(Feature::kSeveralDisks)) StartMovesBetweenDisks(mixed_);
     if (features_.Has(Feature::kProtection)) careless_.emplace(mixed_);
-    // Before an upgrade, subscriptions, tokens, switches and protection are refused.
-    const auto start_newest = [this] {
-      if (features_.Has(Feature::kTelemetry)) telemetry_.emplace(mixed_).Start();
-      if (features_.Has(Feature::kTokens)) tokens_.emplace(mixed_).Start();
-      if (features_.Has(Feature::kSwitches)) switches_.emplace(mixed_).Start();
-      if (careless_) careless_->Start();
-    };
-    if (!features_.Has(Feature::kUpgrade)) start_newest();
+    if (features_.Has(Feature::kTelemetry)) telemetry_.emplace(mixed_).Start();
+    if (features_.Has(Feature::kTokens)) tokens_.emplace(mixed_).Start();
+    if (features_.Has(Feature::kSwitches)) switches_.emplace(mixed_).Start();
+    if (careless_) careless_->Start();
     if (features_.Has(Feature::kConfigChanges))
       mixed_.configs.set_mode(ConfigChanges::Mode::kRandom);
     if (features_.Has(Feature::kUpgrade))
-      mixed_.load.world().After(
-          500, 6000, [this, start_newest] { mixed_.load.RaiseMetadataVersion(start_newest); });
+      mixed_.load.world().After(500, 6000, [this] { mixed_.load.RaiseMetadataVersion(); });
     for (const auto& round : DrawRounds()) {
       if (!cluster_.Failed()) world_.RunRound(round);
     }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "broker/node/repair_parts.h"
 #include "tests/sim/brokers/replica_levels.h"
 #include "tests/sim/mixed/health_check.h"
 
@@ -107,7 +108,7 @@ bool MoveAndCrash(MixedCluster& mixed, const PlacedReplica& moved, std::uint64_t
   victim.Start();
   mixed.Expect("a move that a crash has cut short ends, and leaves its replica sound", seconds(30),
                [&] { return victim.ready() && is_over() && victim.fenced().empty(); });
-  if (victim.running() && victim.broker().repairs().begun() > 0)
+  if (victim.running() && victim.broker().repair_parts().replicas.begun() > 0)
     cluster.Violation("a crash in a move has damaged a replica");
   return was_over;
 }

@@ -120,8 +120,7 @@ void StreamsApplication::Heartbeat(Thread& thread) {
   request.active_tasks = list(life.owned.active);
   request.standby_tasks = list(life.owned.standby);
   request.warmup_tasks.emplace();
-  const auto answered = [this, &thread, now, upgrading = mixed_.AwaitsUpgrade()](
-                            Outcome outcome, const auto& answer) {
+  const auto answered = [this, &thread, now](Outcome outcome, const auto& answer) {
     if (outcome.ok()) {
       TakeAnswer(thread, now, answer);
     } else if (kafka::IsRetriable(outcome.error)) {
@@ -130,8 +129,7 @@ void StreamsApplication::Heartbeat(Thread& thread) {
       // The coordinator remembers one earlier epoch.
       const bool too_old =
           thread.life.answers_lost > 1 && outcome.error == kafka::KafkaError::kFencedMemberEpoch;
-      const bool too_early = upgrading && outcome.error == kafka::KafkaError::kUnsupportedVersion;
-      if (Leased(thread) && !too_old && !too_early)
+      if (Leased(thread) && !too_old)
         Wrong(thread, "its session has not ended: " + thread.caller.last_failure());
       thread.life = {.member = thread.life.member};
     }

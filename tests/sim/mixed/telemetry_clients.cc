@@ -19,7 +19,6 @@ void TelemetryClients::Start() {
 
 void TelemetryClients::ChangeSubscription() {
   if (stopped_) return;
-  if (mixed_.AwaitsUpgrade()) return world_.After(20, 40, [this] { ChangeSubscription(); });
   constexpr std::array<std::string_view, 3> kMetrics = {"*", "a.,b.", ""};
   const std::string_view metrics = kMetrics.at(world_.rng.Below(kMetrics.size()));
   mixed_.load.SetConfigs(ConfigOwner::kSubscription, "all",

@@ -43,8 +43,7 @@ std::vector<std::string> QueueLoad::RequiredCounts() {
           "segments expired",
           "installs",
           "moves begun",
-          "broker replaced",
-          "metadata version raised"};
+          "broker replaced"};
 }
 
 void QueueLoad::Repeat(std::uint64_t least_ms, std::uint64_t most_ms,

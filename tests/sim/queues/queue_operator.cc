@@ -4,16 +4,12 @@
 
 #include <utility>
 
-#include "metadata/image/format_version.h"
 #include "proto/kafka/alter_share_group_offsets.h"
 #include "proto/kafka/constants.h"
 #include "proto/kafka/delete_groups.h"
 #include "proto/kafka/delete_records.h"
 #include "proto/kafka/delete_share_group_offsets.h"
-#include "proto/kafka/features.h"
 #include "proto/kafka/incremental_alter_configs.h"
-#include "proto/kafka/share_group_heartbeat.h"
-#include "proto/kafka/update_features.h"
 
 namespace kronika::sim {
 
@@ -70,43 +66,7 @@ void QueueOperator::Prepare(const Then& then) {
                });
   };
   CreateTopic(kTimedTopic, 1, [this, configure] {
-    CreateTopic(kDeadLetterTopic, kDeadLetterPartitions, [this, configure] {
-      if (!world_.before_share_groups) return configure();
-      AskTooEarly();
-      world_.After(500, 4000, [this, configure] { RaiseVersion(configure); });
-    });
-  });
-}
-
-template <class Request>
-void QueueOperator::AskTooEarly(Call<Request> call) {
-  caller_.Send<Request>(std::move(call), [this](Outcome outcome, const auto&) {
-    if (outcome.ok() && world_.before_share_groups)
-      world_.Violation(fmt::format("a {} is taken before the upgrade", Request::kName));
-  });
-}
-
-void QueueOperator::AskTooEarly() {
-  if (!world_.before_share_groups) return;
-  constexpr const char* kGroup = "early";
-  kafka::ShareGroupHeartbeatRequest heartbeat{.group_id = kGroup, .member_id = kGroup};
-  heartbeat.subscribed_topic_names.emplace().emplace_back(kTimedTopic);
-  AskTooEarly<kafka::ShareGroupHeartbeatRequest>({{Target::kGroup, kGroup}, heartbeat, 1});
-  AskTooEarly(ResetCall("early-reset", 0));
-  AskTooEarly<kafka::ShareFetchRequest>(
-      {{Target::kLeader, kTimedTopic}, {.group_id = kGroup, .member_id = kGroup}, 1});
-  world_.After(200, 600, [this] { AskTooEarly(); });
-}
-
-void QueueOperator::RaiseVersion(const Then& then) {
-  world_.before_share_groups = false;
-  kafka::UpdateFeaturesRequest request;
-  request.timeout_ms = kOperatorTimeoutMs;
-  request.feature_updates.push_back({.feature = kafka::kMetadataVersionFeature,
-                                     .max_version_level = metadata::kVersionOfShareGroups});
-  Insist<kafka::UpdateFeaturesRequest>({{}, request, 2}, [this, then] {
-    world_.Count("metadata version raised");
-    then();
+    CreateTopic(kDeadLetterTopic, kDeadLetterPartitions, configure);
   });
 }
 

@@ -1,4 +1,4 @@
-// QueueOperator: makes the topics of queues, raises the metadata version, sets configs, deletes old
+// QueueOperator: makes the topics of queues, sets configs, deletes old
 // records, and resets and deletes share groups. Each request is repeated until it is taken.
 //
 // One thread, on the clients' loop. It is destroyed only when that loop runs no more.
@@ -47,10 +47,6 @@ class QueueOperator {
   void SetConfigs(std::int8_t resource_type, std::string_view name, Configs configs,
                   const Then& then);
   void AwaitConfigs(const std::string& group, const Then& then);
-  template <class Request>
-  void AskTooEarly(Call<Request> call);
-  void AskTooEarly();
-  void RaiseVersion(const Then& then);
 
   ClientWorld& world_;
   QueueOracle& oracle_;

@@ -6,7 +6,6 @@
 
 #include "metadata/identity/founding_advice.h"
 #include "metadata/image/directory_claim.h"
-#include "metadata/image/format_version.h"
 #include "tests/unit/metadata/world.h"
 
 namespace kronika::metadata {
@@ -69,20 +68,9 @@ TEST_F(AdditionsTest, DirectoriesAreUsedOnce) {
   ExpectIn("belongs to broker 2, and cannot be used for another broker", Refusal(kFour, 2));
 }
 
-// Earlier programs would end at the record.
-TEST_F(AdditionsTest, AnOldMetadataVersionIsRaisedFirst) {
-  world_ = World::Registered(3, 1);
-  ExpectIn("`kronika cluster upgrade`", Refusal(kFour, 4));
-  EXPECT_EQ(CheckAddition(world_.View(), kFour).error().code, ErrorCode::kUnsupported);
-}
-
-TEST_F(AdditionsTest, IdZeroNeedsItsMetadataVersion) {
-  world_ = World::Registered(3, kVersionOfBrokerZero - 1);
+TEST_F(AdditionsTest, ABrokerMayHaveIdZero) {
   BrokerRegistered zero = Registration(4);
   zero.broker = {0};
-  ExpectIn("`kronika cluster upgrade`", Refusal(zero.broker, 4));
-  EXPECT_FALSE(RegisterBroker(*world_.image, zero));
-  world_.Must({FormatVersionSet{.version = kVersionOfBrokerZero}});
   world_.Must(AddBroker(world_.View(), zero.broker, zero.directory).value());
   world_.Must(RegisterBroker(*world_.image, zero).value());
   EXPECT_TRUE(MetadataReplicaFor(*world_.image, zero.broker, zero.directory).valid());

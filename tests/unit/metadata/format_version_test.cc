@@ -5,6 +5,7 @@
 
 #include "metadata/configs/topic_configs.h"
 #include "metadata/controller/controller.h"
+#include "metadata/image/migration.h"
 #include "metadata/store/codec.h"
 #include "metadata/store/store.h"
 #include "tests/unit/metadata/world.h"
@@ -71,17 +72,28 @@ TEST(FormatVersion, WhatNeedsALaterOneNamesTheWayOut) {
   EXPECT_NE(refused.error().text.find("`kronika cluster upgrade`"), std::string::npos);
 }
 
-// The program of version 1 reads layout 1 alone; it takes no image of a later version for its own.
-TEST(FormatVersion, AnImageOfVersion1IsWrittenAsVersion1KnowsIt) {
-  const std::string first = EncodeState(*World(1, 1).image);
-  const std::string second = EncodeState(*World(1, 2).image);
-  EXPECT_TRUE(first.starts_with("\x08\x01")) << "field 1, the layout";
-  EXPECT_TRUE(second.starts_with("\x08\x02"));
+TEST(FormatVersion, TheStateLayoutOfTheFirstReleaseIsRead) {
+  std::string state = EncodeState(*World(1, 1).image);
+  ASSERT_TRUE(state.starts_with("\x08\x02")) << "field 1, the layout";
+  state[1] = 1;
   Image image;
-  EXPECT_TRUE(DecodeState(AsBytes(first), image));
+  EXPECT_TRUE(DecodeState(AsBytes(state), image));
   EXPECT_EQ(image.format_version, 1u);
-  EXPECT_TRUE(DecodeState(AsBytes(second), image));
-  EXPECT_EQ(image.format_version, 2u);
+}
+
+TEST(FormatVersion, EveryOldOneMigratesTo17WithoutLockoutProtection) {
+  for (std::uint32_t version = 1; version < kOldestServedVersion; ++version) {
+    World world = World::Registered(3, version);
+    EXPECT_TRUE(Migrates(*world.image, MigrationRecords()));
+    EXPECT_EQ(DescribeMigration(*world.image).front().starts_with("retention"), version == 1);
+    world.Must(MigrationRecords());
+    EXPECT_EQ(world.image->format_version, 17u);
+    EXPECT_EQ(*world.image->broker_configs.Find(
+                  std::pair<std::string, std::string>("", kLockoutProtectionConfig)),
+              "false");
+    EXPECT_FALSE(Migrates(*world.image, {FormatVersionSet{.version = 18}}));
+  }
+  EXPECT_FALSE(Migrates(Image(), {FormatVersionSet{.version = 17}})) << "a founding";
 }
 
 TEST(FormatVersion, AnImageOfALaterVersionIsRefusedWithTheWayOut) {
@@ -101,15 +113,11 @@ TEST(FormatVersion, BrokerZeroSurvivesEncoding) {
   EXPECT_EQ(DecodeRecords(AsBytes(bytes)).value(), records);
 }
 
-TEST(FormatVersion, WhoSaysNothingOfWhatHeKnowsKnowsTheFirst) {
+TEST(FormatVersion, AStatementCarriesAbilities) {
   const Records hello{Registration(1)};
-  const std::string released = EncodeRecords(hello);
-  EXPECT_EQ(DecodeStatement(AsBytes(released))->abilities.metadata_version, 1u);
-  EXPECT_EQ(DecodeStatement(AsBytes(released))->abilities.batch_bytes_max, kBatchBytesUnsaid);
   const std::string bytes = EncodeStatement({hello, {7, 1000}});
   EXPECT_EQ(DecodeStatement(AsBytes(bytes))->abilities.metadata_version, 7u);
   EXPECT_EQ(DecodeStatement(AsBytes(bytes))->abilities.batch_bytes_max, 1000u);
-  EXPECT_EQ(*DecodeRecords(AsBytes(bytes)), hello) << "as an earlier program reads it";
 }
 
 }  // namespace

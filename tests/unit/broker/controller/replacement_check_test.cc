@@ -143,11 +143,7 @@ TEST_F(ReplacementCheckTest, TheMetadataGroupIsNeverGivenUp) {
   ExpectRefusal("the metadata quorum has no majority without broker 3", true);
 }
 
-TEST_F(ReplacementCheckTest, ABrokerThatCannotSayIsToBeUpgradedFirst) {
-  witnesses_[1].testimony = Fail(ErrorCode::kUnsupported, "unknown kind of call 21");
-  ExpectRefusal(
-      "broker 2 runs a release that cannot report which brokers it can reach: upgrade it first",
-      false);
+TEST_F(ReplacementCheckTest, ABrokerThatDoesNotAnswerIsAwaited) {
   witnesses_[1].testimony = Fail(ErrorCode::kTimedOut, "no answer");
   ExpectRefusal("broker 2 is connected but did not report", true);
 }

@@ -12,8 +12,6 @@ using std::chrono::seconds;
 
 class FreshnessTest : public testing::Test {
  protected:
-  FreshnessTest() { image_->format_version = 3; }
-
   void Ask(Done<Index> done) {
     ++questions_;
     loop_.RunAfter(delay_,
@@ -33,7 +31,6 @@ class FreshnessTest : public testing::Test {
   bool registered_ = false;
   int questions_ = 0;
   Freshness freshness_{{loop_, [this] { return image_; }, [this] { return registered_; },
-                        [this] { return committed_.has_value(); },
                         [this](Instant, Done<Index> done) { Ask(std::move(done)); }}};
 };
 
@@ -64,26 +61,9 @@ TEST_F(FreshnessTest, ALateAnswerIsAsOldAsItsQuestion) {
   EXPECT_TRUE(freshness_.Age());
 }
 
-TEST_F(FreshnessTest, NobodyIsAskedBeforeVersion3) {
-  image_->format_version = 2;
-  freshness_.Start();
-  EXPECT_EQ(AgeAfter(5), Duration::max());
-  registered_ = true;
-  EXPECT_LE(AgeAfter(100), seconds(2));
-  EXPECT_EQ(questions_, 0);
-}
-
 TEST_F(FreshnessTest, ARegistrationConfirmsTheImageAsOfTheStart) {
   registered_ = true;
   EXPECT_EQ(AgeAfter(5), seconds(5));
-}
-
-TEST_F(FreshnessTest, AnImageBeforeVersion3AgesWithoutAController) {
-  image_->format_version = 2;
-  registered_ = true;
-  committed_ = Fail(ErrorCode::kTimedOut, "no controller");
-  freshness_.Start();
-  EXPECT_GE(AgeAfter(30), Freshness::kAgeMax);
 }
 
 TEST_F(FreshnessTest, OneRequestIsOpenAndCountsAsSoonAsItsIndexIsApplied) {

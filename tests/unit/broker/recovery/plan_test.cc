@@ -285,7 +285,7 @@ TEST_F(PlanTest, ASurveyComesThroughItsBytesAndNoPartOfThemIsOne) {
     EXPECT_FALSE(DecodeSurvey(AsBytes(bytes).first(size))) << size;
 }
 
-// The samples of docs/internals/formats.md. Earlier programs read layouts 1 and 2 alone.
+// The samples of docs/internals/formats.md.
 TEST_F(PlanTest, WhatIsStoredStaysAsItIs) {
   const std::string sample("\x01\x02\x00\x00\x00\x01\x00\x00\x00", 9);
   const Hold hold{.generation = {2}, .copy = true};
