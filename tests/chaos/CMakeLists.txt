@@ -42,7 +42,7 @@ if(KRONIKA_TEST_BUILD)
         set_tests_properties(${name} PROPERTIES LABELS "chaos;timed")  # never beside a build
       endif()
     endforeach()
-    foreach(script chaos/test_upgrade chaos/test_secure_move clients/mirror/test_mirror_upgrade clients/memory/test_start_memory)
+    foreach(script chaos/test_upgrade clients/mirror/test_mirror_upgrade clients/memory/test_start_memory)
       string(REGEX REPLACE ".*/test_" from_earlier_ name ${script})
       add_test(NAME ${name} COMMAND ${CMAKE_SOURCE_DIR}/tests/earlier_release.sh ${KRONIKA_PYTHON} ${CMAKE_SOURCE_DIR}/tests/${script}.py)
       set_tests_properties(${name} PROPERTIES LABELS "upgrade;long" SKIP_RETURN_CODE 77)

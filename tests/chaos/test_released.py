@@ -1,4 +1,4 @@
-"""Data directories of each metadata version open whole. test_first_release.py covers version 1.
+"""Data directories of each metadata version migrate to 17, and open whole. test_first_release.py covers version 1.
 
 tests/released/metadata-4.tar.xz: one broker's directory with committed, aborted and open transactions, their offsets, and a group of
 KIP-848. metadata-5.tar.xz has the same, in a topic that is deleted and kept for 34 years. metadata-6.tar.xz has that
@@ -13,13 +13,16 @@ metadata-14.tar.xz has the first on a broker with id 0, and a paused mirror link
 The test makes each only where the file is missing and REWRITE=1 is set.
 """
 
+import itertools
 import json
 import os
 import re
 import shutil
+import signal
 import sys
 import tempfile
 import time
+import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
@@ -28,13 +31,14 @@ import object_stores
 import results
 import stepped
 import wire
-from cluster import BINARY, ROOT, SMALL_JOURNAL, Kronika
+from cluster import BINARY, LONG_FORM, ROOT, SMALL_JOURNAL, Kronika
 from from_zero import FromZero
 from process import run, wait_for
 from samples import SampleTest
 
 SAMPLES = ROOT / "tests" / "released"
 LARGE = "x" * 300_000
+DISK_SWEEP = ROOT / "build" / "dev" / "tests" / "libdisk_sweep.so"
 REFERENCED = "kronika_journal_bytes_referenced_total"
 
 
@@ -152,11 +156,9 @@ class MetadataVersion7(MetadataVersion4):
         produce(self.port, "large", [LARGE] * 100)  # more than lies between two checkpoints
         return f"\n{REFERENCED} 0\n" not in self.get(0, "/metrics")
 
-    def test_the_journal_refers_to_no_segment_before_the_raise(self):
+    def test_the_journal_refers_to_segments_after_the_migration(self):
         self.start()
         self.kronika("topic", "create", "large", "-p", "1")
-        self.assertFalse(self.refers() or self.refers())
-        self.kronika("cluster", "upgrade")
         wait_for(self.refers, 30, "batches are written once")
 
 
@@ -304,6 +306,32 @@ class MetadataVersion11(MetadataVersion4):
         self.assertEqual(["d", "e"], self.kronika(*self.WORK, "-n", "2").split())
         self.kronika("topic", "create", "dlq.jobs", "-p", "1", "-c", "errors.deadletterqueue.group.enable=true")
         wait_for(lambda: stepped.values(self.port, "dlq.jobs") == ["b"], 30, "the dead letter is written")
+
+    def is_killed_at(self, call):
+        """Whether a start on the sample, its migration and a stop make so many changes and syncs."""
+        self.unpack()
+        node = self.founded / "node0"
+        (node / "fault").write_text(f"kill - 0 {call} 0\n")
+        broker = self.launch(0, environment={"LD_PRELOAD": str(DISK_SWEEP), "DISK_SWEEP": str(node)})
+        wait_for(lambda: not broker.running() or self.ready(0), 30, "the broker is killed or ready")
+        self.stop()
+        return broker.wait(0) == -signal.SIGKILL
+
+    @unittest.skipUnless(DISK_SWEEP.exists(), "build/dev has no libdisk_sweep.so")
+    def test_a_kill_at_any_write_of_the_migration_loses_nothing(self):
+        self.MORE_KEYS = ["journal_io: thread"]  # a preloaded library does not see io_uring
+        stages = set()
+        for call in itertools.count(1, 1 if LONG_FORM else 16):
+            if not self.is_killed_at(call):
+                break
+            stages.add("migration: entry" in (self.founded / "node0" / "log").read_text())
+            with self.subTest(call=call):
+                self.start()
+                self.assertEqual(17, self.metadata_version(0))
+                self.assert_all_there()
+            self.stop()
+        self.assertEqual({False, True}, stages, "kills before and after the migration's entry")
+        print(f"the run ended before call {call}")
 
 
 @object_stores.needed

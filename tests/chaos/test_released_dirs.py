@@ -95,14 +95,8 @@ class SecondDirectory(test_released.MetadataVersion4):
 
     def test_transactions_and_groups_are_there(self):
         node = self.founded / "node0"
-        self.start()
-        self.stop()
         self.MORE_KEYS = [f"data_dirs: [{node}/disk1]", "disk_reserve_bytes: 0"]
         self.start()
-        refused = run([BINARY, "broker", "empty-dir", "1", node / "data", "-b", self.bootstrap], check=False)
-        self.assertIn("kronika cluster upgrade", refused.stderr)
-        self.kronika("topic", "create", "still-possible")
-        self.kronika("cluster", "upgrade")
         self.kronika("broker", "empty-dir", "1", node / "data")
         self.stop()
         self.assertEqual({"disk1"}, {each.parents[2].name for each in node.glob("*/topics/*/*.log") if "-delete" not in each.parent.name})

@@ -3,6 +3,7 @@
 tests/released/metadata-15.tar.xz has what metadata-4.tar.xz has, a schema in the registry's topic, and a topic that validates records.
 metadata-16.tar.xz has the first, and two pairs of a telemetry subscription and a delegation token: one in the store, and one only in
 the journal. The tokens belong to User:CN=alice, and do not expire.
+metadata-16-acls.tar.xz is that directory after release 0.5.0 has added an ACL of Group:ops, without raising the version.
 metadata-17.tar.xz has the first, and the receipts of two lives in its store.
 metadata-17-links.tar.xz has the first, a deleted link that was failed over, and a transactional id that was not used since its creation.
 metadata-17-switch.tar.xz has the first, in a cluster that a planned switch has made the standby, with its listener CLIENTS closed.
@@ -109,17 +110,16 @@ class MetadataVersion16(test_released.MetadataVersion4):
             self.assertEqual(["journalled", "stored"], sorted(each["renewers"][0]["principal_name"] for each in tokens))
             self.assertEqual([0, 0], [APIS["RenewDelegationToken"].ask(connection, hmac=each["hmac"])["error_code"] for each in tokens])
 
-    def test_the_upgrade_names_the_acls_of_groups(self):
-        self.start()
-        self.kronika("rights", "report")
-        with wire.Connection(self.port) as connection:
-            acl = {"resource_type": 2, "resource_name": "orders", "resource_pattern_type": 3, "principal": "Group:ops", "host": "*",
-                   "operation": 3, "permission_type": 3}
-            self.assertEqual(0, APIS["CreateAcls"].ask(connection, creations=[acl])["results"][0]["error_code"])
-        for options in (["--dry-run"], []):
-            said = run([BINARY, "cluster", "upgrade", *options, "-b", self.bootstrap]).stderr
-            self.assertRegex(said, "this ACL applies as soon as its group has members: .*Group:ops")
-        wait_for(lambda: re.search("ACL now applies to the group's members: .*Group:ops", self.brokers[0].output()), 30, "the audit line")
+
+class GroupAcls(MetadataVersion16):
+    SAMPLE = SAMPLES / "metadata-16-acls.tar.xz"
+
+    def assert_all_there(self):
+        self.assertRegex(self.brokers[0].output(), "(?s)from 16 to 17.*1 Group: ACL now applies.*lockout protection is off"
+                                                   ".*ACL now applies to the group's members: [^\n]*Group:ops")
+        self.assertEqual(17, self.metadata_version(0))
+        self.assertIn("Group:ops", self.kronika("acl", "list"))
+        super().assert_all_there()
 
 
 class MetadataVersion17(test_released.MetadataVersion4):

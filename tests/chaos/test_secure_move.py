@@ -2,9 +2,7 @@
 
 An idempotent producer and a consumer group run at every step: on the plain listener until rights are reported, then with a login. None
 is given an error, the group reads every acknowledged record, and the old records and offsets are the same afterwards. The long form has
-twenty times the load, and stays five seconds after each step. With KRONIKA_EARLIER the cluster first runs that program:
-
-    KRONIKA_TEST_FORM=long tests/earlier_release.sh tests/python tests/chaos/test_secure_move.py
+twenty times the load, and stays five seconds after each step.
 """
 
 import json
@@ -29,7 +27,6 @@ from process import Process, wait_for
 from security_page import BROKERS, Operator, steps_of_the_move
 
 SAMPLE = ROOT / "tests" / "released" / "046486f.tar.xz"
-EARLIER = os.environ.get("KRONIKA_EARLIER")
 TOPIC, GROUP, PARTITIONS = "orders", "shop", 6
 BYTES_PER_SECOND, RECORDS_A_STEP = (2_000_000, 10_000) if LONG_FORM else (100_000, 12)
 TOPIC_AUTHORIZATION_FAILED = 29
@@ -71,28 +68,23 @@ class SecureMove(unittest.TestCase):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-")))
         with tarfile.open(SAMPLE) as sample:
             sample.extractall(self.folder)
-        former = self.former_ports()
-        # The program of 046486f finds its peers only at the ports of the founding.
-        self.cluster = cluster = Operator(self.folder, former[0] - ports.OFFSETS[1] if EARLIER else None)
+        self.hold_former_ports()
+        self.cluster = cluster = Operator(self.folder)
         cluster.edit(manual.under("install.md", "Three hosts")[0])
         for broker in range(BROKERS):
-            cluster.configure(broker, shards=None)  # unknown to an earlier release; the sample's directories have none
+            cluster.configure(broker, shards=None)  # the sample's directories have none
             cluster.configure(broker, cluster_peers=cluster.here("1@host1:9192,2@host2:9192,3@host3:9192"),
                               broker_defaults="{group.initial.rebalance.delay.ms: 0}")
         self.addCleanup(cluster.stop)
-        cluster.environment = {"KRONIKA_BIN": EARLIER} if EARLIER else {}
         cluster.start()
-        cluster.environment = {}
         self.shops = []
 
-    def former_ports(self):
+    def hold_former_ports(self):
         """The sample's brokers also dial the ports that they were founded with: nobody else may listen there."""
         found = [int(port) for port in re.findall(r"127\.0\.0\.1:(\d+)", (self.folder / "cluster" / "founding").read_text())]
         for port in found:
             wait_for(lambda p=port: ports.is_free(p), 300, f"another run lets go of port {port}")
-            if not EARLIER:
-                self.enterContext(socket.socket()).bind(("127.0.0.1", port))
-        return found
+            self.enterContext(socket.socket()).bind(("127.0.0.1", port))
 
     def old_content(self):
         """But for the topics that expire or are compacted."""
@@ -144,15 +136,12 @@ class SecureMove(unittest.TestCase):
 
     def move(self):
         cluster = self.cluster
-        upgrade, add_tls, dial, require, report, enforce, remove_plain = steps_of_the_move()
+        save_founding, add_tls, dial, require, report, enforce, remove_plain = steps_of_the_move()
         before = self.old_content()
         cluster.type(f"kronika topic create {TOPIC} -p {PARTITIONS} -r 3")
         self.shops.append(plain := Shop(self, "plain", 9092, {}))
         self.assert_goes_on()
-        for broker in range(BROKERS) if EARLIER else ():
-            cluster.restart_and_wait(broker)
-        self.assertIn("kronika cluster upgrade", cluster.type("kronika acl add --user early --topic t --producer", check=False).stderr)
-        self.take(upgrade)
+        self.take(save_founding)
         self.take(add_tls)
         self.assertGreater(self.plain_connections(), 0)
         self.take(dial)

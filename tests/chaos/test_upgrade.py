@@ -111,7 +111,7 @@ class Upgrade(ChaosTest):
         commits = members.CommitWatch(self.cluster.bootstrap, GROUP)
         self.addCleanup(commits.stop)
         self.replace_programs(load, classic)
-        self.raise_version(topic)
+        self.raise_version()
         self.assertEqual(0, classic.stop(30))
         handed_over, copies = self.committed(), self.create("copies")
         copier = self.member("consumer", topic, copies)
@@ -151,31 +151,18 @@ class Upgrade(ChaosTest):
             replace(0, program)
         self.assertEqual(earlier, self.cluster.status(0)["metadata_version"])
 
-    def raise_version(self, topic):
-        earlier = self.cluster.status(0)["metadata_version"]
-        if earlier < 4:
-            self.assertIn("kronika cluster upgrade", run(["kcat", "-b", self.cluster.bootstrap, "-P", "-t", topic,
-                                                          "-X", "transactional.id=early"], check=False).stderr)
-        if earlier == 5:
-            deleted = self.create("deleted", 1)
-            self.kronika("topic", "delete", deleted)
-            self.assertIn("kronika cluster upgrade", self.refused("topic", "undelete", deleted, "--as", "back"))
-        if earlier == 1:
-            self.assertIn("kronika cluster upgrade", self.refused("rights", "report"))
-            self.assertIn("kronika cluster upgrade", self.refused("partition", "move", f"{topic}:0", "--to", "3,1"))
+    def raise_version(self):
         self.assertIn(f"can be raised to {NEWEST}", self.kronika("cluster", "upgrade", "--dry-run").stdout)
         self.kronika("cluster", "upgrade")
         for broker in range(self.BROKERS):
             self.assertEqual(NEWEST, self.cluster.status(broker)["metadata_version"])
-        if earlier == 5:
-            self.kronika("topic", "undelete", deleted, "--as", "back")
 
     def go_back(self, broker):
         """The earlier program says why it cannot take part, and does no harm."""
         self.cluster.kill(broker)
         self.cluster.restart(broker, {"KRONIKA_BIN": EARLIER}, check=False)
         wait_for(lambda: self.cluster.exit_code(broker) is not None, 20, "the earlier program ends")
-        self.assertRegex(self.cluster.log(broker), f"metadata (layout 2|version {NEWEST})")
+        self.assertRegex(self.cluster.log(broker), f"metadata version {NEWEST}")
         self.cluster.restart(broker, {"KRONIKA_BIN": str(BINARY)})
         self.wait_until_ready(broker)
 

@@ -32,9 +32,8 @@ def steps_of_the_move():
 class Operator(Kronika):
     OFFSETS = tuple(OFFSETS.values())
 
-    def __init__(self, folder, base_port=None):
+    def __init__(self, folder):
         super().__init__(BROKERS, {}, folder)
-        self.base_port = base_port or self.base_port
         self._new = []
         self.home = Path(folder) / "operator"
         self.home.mkdir()

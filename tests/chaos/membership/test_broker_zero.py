@@ -1,4 +1,4 @@
-"""Broker id 0 works like any other, from metadata version 14 on (decision 0069)."""
+"""Broker id 0 works like any other (decision 0069)."""
 
 import json
 import sys
@@ -96,27 +96,6 @@ class FoundedWithZero(ClusterTest):
         self.write_and_read("absent")
         self.cluster.restart(0)
         wait_for(lambda: self.cluster.ready(0) and 0 in self.partition()["isr"], 30, "broker 0 has caught up")
-
-
-@long_form
-class AddedToAnOlderCluster(SampleTest):
-    SAMPLE = ROOT / "tests" / "released" / "metadata-9.tar.xz"
-    BROKERS = 1
-    DEFAULTS = "{}"
-
-    def test_is_refused_until_the_upgrade(self):
-        self.start()
-        admin, port, config = f"127.0.0.1:{self.port + 552}", ports.base_port(1), self.folder / "zero.yaml"
-        keys = SMALL_JOURNAL | NO_SHARDS | {"node_id": 0, "data_dir": self.folder / "zero", "listeners": f"PLAINTEXT://127.0.0.1:{port}",
-                                            "peer_listener": f"127.0.0.1:{port + 100}", "admin_listener": f"127.0.0.1:{port + 552}"}
-        config.write_text("".join(f"{key}: {value}\n" for key, value in keys.items()))
-        run([BINARY, "format", "--config", config, "--from", f"http://{admin}", "--add", "0"])
-        self.brokers.append(Process([BINARY, "start", "--config", config], self.folder / "zero.log"))
-        add = [BINARY, "broker", "add", "0", "--admin", admin]
-        self.assertRegex(run(add, check=False).stderr, "id 0 needs metadata version 14.*kronika cluster upgrade")
-        self.kronika("cluster", "upgrade")
-        wait_for(lambda: run(add, check=False).returncode == 0, 60, "broker 0 is admitted")
-        wait_for(lambda: json.loads(self.get(0, "/v1/status"))["brokers"] == [0, 1], 30, "broker 0 is listed")
 
 
 if __name__ == "__main__":

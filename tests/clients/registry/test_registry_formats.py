@@ -100,19 +100,6 @@ class Formats(RegistryTest):
             self.assertEqual((record["type"], record["value"]), (shown["value_message"], shown["value"]))
         print(f"{len(records)} message types in {len(files)} files")
 
-    @clients.needs("curl", "jq")
-    def test_the_upgrade_notes_list_the_versions_with_ambiguous_indexes(self):
-        labels, nested = "  map<string, string> labels = 1;\n", "  message Created {\n  }\n"
-        bodies = {"ambiguous": f"{labels}  oneof o {{\n    bool b = 2;\n  }}\n{nested}", "in-order": nested + labels,
-                  "apart": f"{labels}}}\n\nmessage Other {{\n{nested}"}
-        for schema_id, (name, body) in enumerate(bodies.items(), 900_000):
-            self.registry.call("PUT", f"/mode/{name}", {"mode": "IMPORT"})
-            self.registry.register(name, f'syntax = "proto3";\n\nmessage Order {{\n{body}}}\n', "PROTOBUF", id=schema_id)
-        self.registry.register("new", f'syntax = "proto3"; message Order {{ {labels} {nested} }}', "PROTOBUF")
-        (function,) = manual.under("cluster.md", "Nested Protobuf records")
-        script = f"{function}affected_versions {self.registry.url}"
-        self.assertEqual("ambiguous version 1\n", run(["env", "no_proxy=127.0.0.1", "sh", "-c", script], 600).stdout)
-
 
 if __name__ == "__main__":
     results.main()

@@ -4,7 +4,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -80,6 +83,9 @@ DirtyPages& FaultyDisk::PagesOf(const std::string& path) {
 }
 
 int FaultyDisk::Decide(std::string_view call, const std::string& path) {
+  constexpr std::array<std::string_view, 5> kReads{"open", "open_to_read", "read", "stat", "list"};
+  if (fault_.call == "kill" && !std::ranges::contains(kReads, call) && ++calls_seen_ == fault_.nth)
+    ::kill(::getpid(), SIGKILL);
   if (call != fault_.call) return 0;
   const std::string_view place = PlaceOf(path);
   if (fault_ends_)

@@ -5,7 +5,8 @@
 //
 //   data/   the first data directory
 //   second/ the second one, if there is one; it counts as another file system
-//   fault   "call place errno nth milliseconds", read at the start; without it nothing fails
+//   fault   "call place errno nth milliseconds", read at the start; without it nothing fails.
+//           The call "kill" ends the process before its nth change or sync, armed or not
 //   armed   while it exists, the nth such call in that place fails; then, for that many
 //           milliseconds, so does every such call in the same part (places.h)
 //   fired   made at the first failure
