@@ -151,8 +151,7 @@ Result<client::HttpResponse> ExchangeAsUser(const AdminTarget& to, std::string_v
   return response;
 }
 
-// The text reports have no end marker, so one that is cut between two lines still parses. Brokers
-// before 0.5.0 do not send Kronika-Body-Length.
+// Not every body has an end marker, and a proxy may drop Kronika-Body-Length.
 Status CheckBodyIsComplete(const client::HttpResponse& response, const HostPort& admin) {
   const auto sent = response.headers.find("kronika-body-length");
   const bool has_length = sent != response.headers.end();
