@@ -82,7 +82,7 @@ TEST_F(Divergence, OnlyACommittedEntryMayNotBeReplaced) {
       << "a deposed leader";
 }
 
-TEST_F(Divergence, ABrokerOfAnEarlierReleaseContradictsNoIdentity) {
+TEST_F(Divergence, ATermWithoutIdentityContradictsNone) {
   EXPECT_EQ(node_.DivergenceFrom(Append({5}, kNoIdentity, {{22}, {5}})), std::nullopt);
   EXPECT_EQ(node_.DivergenceFrom(LogStart{{30}, {5}, {}}), std::nullopt);
 }
