@@ -64,7 +64,7 @@ class UserCollection {
       paths = {path.substr(0, path.find_first_of(" \t\"'"))};
     }
     for (const std::string& path : paths) {
-      const auto text = surroundings_.read_file(path);
+      const auto text = surroundings_.ReadText(path);
       if (!text && !named && text.error().code == ErrorCode::kNotFound) continue;
       const auto sections = text ? ParseJaasFile(*text) : std::unexpected(text.error());
       if (sections) return *sections;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/text/utf8.h"
 #include "config/parts.h"
 
 namespace kronika::cmd::container {
@@ -64,6 +65,12 @@ SecurityProtocol ProtocolInMap(const std::string& map, std::string_view listener
 }
 
 }  // namespace
+
+Result<std::string> Surroundings::ReadText(const std::string& path) const {
+  KRONIKA_ASSIGN(const auto bytes, read_file(path));
+  KRONIKA_ASSIGN(const auto text, WithoutByteOrderMark(bytes));
+  return std::string(text);
+}
 
 bool Surroundings::IsFirstStart() const {
   const auto identity = read_file(data_dir + "/identity");

@@ -29,6 +29,8 @@ struct Surroundings {
   std::string peer_listener = {};  // of a single broker without a controller listener
 
   std::string VariableOr(const std::string& variable, std::string otherwise) const;
+  // read_file(), without a byte order mark.
+  Result<std::string> ReadText(const std::string& path) const;
   // No broker has run in the data directory yet.
   bool IsFirstStart() const;
 };

@@ -34,10 +34,12 @@ class StoreConversion {
   // Empty for an empty path, and after a problem.
   std::string Read(const std::string& property, const std::string& path) {
     if (path.empty()) return "";
-    const auto content = surroundings_.read_file(path);
-    if (!content)
-      settings_.Refuse(property, content.error().Describe() +
-                                     "; mount the file so that the container's user can read it");
+    const auto content = surroundings_.ReadText(path);  // no binary store begins like a mark
+    if (!content) {
+      const bool was_read = content.error().code == ErrorCode::kInvalidArgument;
+      const char* advice = "; mount the file so that the container's user can read it";
+      settings_.Refuse(property, content.error().Describe() + (was_read ? "" : advice));
+    }
     return content.value_or("");
   }
 

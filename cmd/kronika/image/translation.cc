@@ -40,7 +40,7 @@ void ReadSecretFiles(Settings& settings, const Surroundings& surroundings) {
     if (!name.ends_with(kSuffix) || name.ends_with("truststore.file") || settings.Get(name).empty())
       continue;
     if (!settings.for_bitnami && !name.contains("password")) continue;
-    const auto text = surroundings.read_file(settings.Take(name));
+    const auto text = surroundings.ReadText(settings.Take(name));
     if (!text) settings.Refuse(name, text.error().Describe());
     if (text)
       settings.properties[name.substr(0, name.size() - kSuffix.size())] =

@@ -183,12 +183,13 @@ TEST(ContainerSettings, OffersPlainWithoutTlsOnlyWhereKafkaWould) {
 TEST(ContainerSettings, CollectsUsersWithoutShowingPasswords) {
   const char* jaas = R"(/* { */ KafkaServer { a.PlainLoginModule required // user_no="x"
       user_a="secret;}//\""; }; Client { a.PlainLoginModule required user_zk="x"; };)";
-  const StartPlan plan = PlanOf(R"(KAFKA_LISTENERS=SASL_PLAINTEXT://:1
+  const StartPlan plan =
+      PlanOf(R"(KAFKA_LISTENERS=SASL_PLAINTEXT://:1
       KAFKA_OPTS=-Djava.security.auth.login.config=/jaas -Dother
       KAFKA_CLIENT_USERS=b
       KAFKA_CLIENT_PASSWORDS_FILE=/b
       KAFKA_ADD_SCRAM_1=SCRAM-SHA-256=[name=c,password="secret="])",
-                                {{"/jaas", jaas}, {"/b", "secret\n"}});
+             {{"/jaas", std::string("\uFEFF") + jaas}, {"/b", "\uFEFFsecret\r\n"}});
   ASSERT_EQ(AsLines(plan.problems), "");
   EXPECT_EQ(plan.access.passwords,
             (config::Properties{{"a", "secret;}//\""}, {"b", "secret"}, {"c", "secret="}}));
