@@ -13,7 +13,6 @@
 #include "broker/scrub/shard/scrub_parts.h"
 #include "broker/shard/shard_uplink.h"
 #include "metadata/configs/live_configs.h"
-#include "metadata/image/format_version.h"
 #include "raft/group/journal_log_store.h"
 #include "wal/journal/room.h"
 
@@ -253,8 +252,7 @@ void Shard::Start() {
 void Shard::FollowImage() {
   groups_->peers().SetMetadataIndex(image_->applied.value);
   groups_->peers().SetGeneration(image_->generation);
-  if (image_->format_version >= metadata::kVersionOfTermIdentities)
-    groups_->holds().DrawIdentities();
+  groups_->holds().DrawIdentities();
 }
 
 void Shard::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {

@@ -31,13 +31,4 @@ Status NeedsFormatVersion(const Image& image, std::uint32_t needed) {
                           needed, image.format_version));
 }
 
-Status CheckIdSupported(const Image& image, BrokerId broker) {
-  if (broker != BrokerId{0} || image.format_version >= kVersionOfBrokerZero) return {};
-  return Fail(ErrorCode::kUnsupported,
-              fmt::format("broker id 0 needs metadata version {}, but the cluster runs {}: upgrade "
-                          "every broker, then run `kronika cluster upgrade`; or format an empty "
-                          "data directory with another id",
-                          kVersionOfBrokerZero, image.format_version));
-}
-
 }  // namespace kronika::metadata

@@ -195,7 +195,6 @@ std::vector<BrokerId> Image::RegisteredBrokers() const {
 }
 
 bool Image::IsLateFounder(BrokerId broker) const {
-  if (format_version < kVersionOfLateFounders) return false;
   const Broker* known = FindBroker(broker);
   return known && !known->registered && known->replaced_at == Index{} &&
          known->state == BrokerState::kServing &&

@@ -81,7 +81,7 @@ MembershipWished LearnerPlaced(const Image& image, BrokerId broker) {
 Result<Records> RegisterBroker(const Image& image, const BrokerRegistered& registration) {
   const auto id = registration.broker;
   const Broker* known = image.FindBroker(id);
-  KRONIKA_TRY(known ? CheckLives(*known, ClaimOf(registration)) : CheckIdSupported(image, id));
+  if (known) KRONIKA_TRY(CheckLives(*known, ClaimOf(registration)));
   std::optional<BrokerId> owner;
   image.brokers.ForEach([&](BrokerId other, const Broker& broker) {
     if (other != id && broker.directory == registration.directory) owner = other;
