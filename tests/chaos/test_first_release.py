@@ -37,7 +37,7 @@ def older_hello(cluster, has_links):
 
 
 @clients.needs("kcat")
-class Released(SampleTest):
+class FirstRelease(SampleTest):
     SAMPLE = SAMPLES / "046486f.tar.xz"
     BROKERS = 3
     DEFAULTS = "{log.retention.check.interval.ms: 200}"
@@ -74,6 +74,8 @@ class Released(SampleTest):
         wait_for(lambda: not self.records(LIMITED), 20, "the topic with a limit of its own empties")
         self.assertEqual(expected, self.content())
 
+
+class Migration(FirstRelease):
     def test_a_majority_migrates_and_a_dead_broker_follows(self):
         self.start(only=(0, 1))
         for broker in (0, 1):

@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import results
 import test_released
 import wire
-from cluster import BINARY, SMALL_JOURNAL
+from cluster import SMALL_JOURNAL
 from further_dirs import KronikaWithDirs
 from process import run, wait_for
 from samples import SampleTest

@@ -14,7 +14,6 @@ metadata-18-links.tar.xz has the first, and a paused link with a narrowed copy o
 """
 
 import json
-import re
 import sys
 import tempfile
 import urllib.request

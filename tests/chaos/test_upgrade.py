@@ -19,6 +19,7 @@ import clients
 import history
 import members
 import results
+import test_first_release
 from chaos import ChaosTest
 from cluster import BINARY, SMALL_JOURNAL
 from process import Process, run, wait_for
@@ -165,6 +166,27 @@ class Upgrade(ChaosTest):
         self.assertRegex(self.cluster.log(broker), f"metadata version {NEWEST}")
         self.cluster.restart(broker, {"KRONIKA_BIN": str(BINARY)})
         self.wait_until_ready(broker)
+
+
+@unittest.skipUnless(EARLIER, "the long form's layer upgrade runs it, with the previous release")
+class BelowVersion17(test_first_release.FirstRelease):
+    """The previous release runs a cluster whose version was never raised."""
+
+    def test_a_new_broker_waits_and_can_go_back_until_all_have_stopped(self):
+        self.start(program=(EARLIER,))
+        for goes_back in (True, False):
+            self.brokers.pop().stop()
+            self.start(until="waiting: an older release runs on brokers 1, 2", only=(2,))
+            self.assertEqual([1, 1], [self.metadata_version(broker) for broker in (0, 1)])
+            if goes_back:
+                self.brokers.pop().stop()
+                self.start(program=(EARLIER,), only=(2,))
+        for broker in self.brokers[:2]:
+            broker.stop()
+        self.start(only=(0,))
+        self.assertEqual(17, self.metadata_version(0))
+        self.start(program=(EARLIER,), only=(1,))
+        self.assert_all_there()
 
 
 if __name__ == "__main__":

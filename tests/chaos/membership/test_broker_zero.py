@@ -7,12 +7,10 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import clients
-import ports
 import results
-from cluster import BINARY, LONG_FORM, NO_SHARDS, ROOT, SMALL_JOURNAL, ClusterTest, long_form
+from cluster import BINARY, LONG_FORM, SMALL_JOURNAL, ClusterTest
 from from_zero import FromZero
-from process import Process, run, wait_for
-from samples import SampleTest
+from process import run, wait_for
 
 TOPIC = "orders"
 RATE = "leader.replication.throttled.rate"

@@ -12,7 +12,6 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import clients
-import manual
 import results
 from cluster import LONG_FORM
 from process import run
