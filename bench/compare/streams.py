@@ -25,7 +25,7 @@ from members import NOT_YET, StreamsMember
 
 GROUP, GROUP_RESOURCE = "application", 32
 HEARTBEAT_S, SESSION_S, PATIENCE_S = 5, 45, 600
-Kafka.VERSION, Kafka.HEAP, Kafka.PROPERTIES = "4.4.0", "1g", ()
+Kafka.HEAP, Kafka.PROPERTIES = "1g", ()
 
 
 class Group:

@@ -113,7 +113,6 @@ class PeerKafka(cluster.Kafka):
     """With Kafka's own defaults, the heap's included; only a deleted topic's files go at once."""
 
     HEAP = "1g"
-    VERSION = "4.4.0"
     PROPERTIES: tuple[str, ...] = ("log.segment.delete.delay.ms=100",)
 
 

@@ -114,7 +114,7 @@ class_of() {
   case $1 in
     *.*) echo "$1" ;;
     topics) echo org.apache.kafka.tools.TopicCommand ;;
-    configs) echo kafka.admin.ConfigCommand ;;
+    configs) [[ ${KAFKA_VERSION:-} == 3.* ]] && echo kafka.admin.ConfigCommand || echo org.apache.kafka.tools.ConfigCommand ;;
     acls) echo org.apache.kafka.tools.AclCommand ;;
     console-producer) echo org.apache.kafka.tools.ConsoleProducer ;;
     console-consumer) echo org.apache.kafka.tools.consumer.ConsoleConsumer ;;

@@ -19,7 +19,7 @@ struct JavaApi {
   kafka::VersionRange versions;
 };
 
-// The brokers' APIs as the Java client 4.3 knows them: "usable" means usable by that client.
+// The brokers' APIs as the Java client 4.4 knows them: "usable" means usable by that client.
 // Source: Kafka protocol guide, "API keys".
 constexpr auto kJavaApis = std::to_array<JavaApi>({
     {0, "Produce", {3, 13}},
@@ -36,7 +36,7 @@ constexpr auto kJavaApis = std::to_array<JavaApi>({
     {15, "DescribeGroups", {0, 6}},
     {16, "ListGroups", {0, 5}},
     {17, "SaslHandshake", {0, 1}},
-    {18, "ApiVersions", {0, 4}},
+    {18, "ApiVersions", {0, 5}},
     {19, "CreateTopics", {2, 7}},
     {20, "DeleteTopics", {1, 6}},
     {21, "DeleteRecords", {0, 2}},
@@ -46,7 +46,7 @@ constexpr auto kJavaApis = std::to_array<JavaApi>({
     {25, "AddOffsetsToTxn", {0, 4}},
     {26, "EndTxn", {0, 5}},
     {27, "WriteTxnMarkers", {1, 2}},
-    {28, "TxnOffsetCommit", {0, 5}},
+    {28, "TxnOffsetCommit", {0, 6}},
     {29, "DescribeAcls", {1, 3}},
     {30, "CreateAcls", {1, 3}},
     {31, "DeleteAcls", {1, 3}},
@@ -60,7 +60,7 @@ constexpr auto kJavaApis = std::to_array<JavaApi>({
     {39, "RenewDelegationToken", {1, 2}},
     {40, "ExpireDelegationToken", {1, 2}},
     {41, "DescribeDelegationToken", {1, 3}},
-    {42, "DeleteGroups", {0, 2}},
+    {42, "DeleteGroups", {0, 3}},
     {43, "ElectLeaders", {0, 2}},
     {44, "IncrementalAlterConfigs", {0, 1}},
     {45, "AlterPartitionReassignments", {0, 1}},
@@ -94,11 +94,13 @@ constexpr auto kJavaApis = std::to_array<JavaApi>({
     {85, "WriteShareGroupState", {0, 1}},
     {86, "DeleteShareGroupState", {0, 0}},
     {87, "ReadShareGroupStateSummary", {0, 1}},
-    {88, "StreamsGroupHeartbeat", {0, 0}},
-    {89, "StreamsGroupDescribe", {0, 0}},
+    {88, "StreamsGroupHeartbeat", {0, 1}},
+    {89, "StreamsGroupDescribe", {0, 1}},
     {90, "DescribeShareGroupOffsets", {0, 1}},
     {91, "AlterShareGroupOffsets", {0, 0}},
     {92, "DeleteShareGroupOffsets", {0, 0}},
+    {93, "StreamsGroupTopologyDescriptionUpdate", {0, 0}},
+    {94, "UnregisterController", {0, 0}},
 });
 
 std::string DescribeApi(std::int16_t key, kafka::VersionRange served) {

@@ -180,9 +180,9 @@ TopicEnd DescribeTopics(client::Cluster& cluster, const Arguments& arguments) {
     page = *given;
   }
   KRONIKA_ASSIGN(auto topics, AskForPartitions(cluster, names, static_cast<std::int32_t>(page)));
-  // Kafka's client copies them from map to map.
+  // Kafka's client copies them from map to map, with the capacities of Java 25.
   const std::size_t count = topics.size();
-  for (const std::size_t capacity : {count, count * 4 / 3 + 1, count})
+  for (const std::size_t capacity : {count, (count * 4 + 2) / 3, count})
     ArrangeAsJava(topics, capacity, [](const Topic& topic) { return JavaHashOf(*topic.name); });
   const auto moves = ListReassignments(cluster);
   std::set<std::int32_t> live;

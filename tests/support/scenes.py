@@ -39,7 +39,7 @@ LOG_LINE = re.compile(r"^(WARN|INFO|ERROR|DEBUG) [\w.$]+: |^SLF4J|^Picked up |^\
 OPTION_LIST = re.compile(r"^Option +Description.*", re.MULTILINE | re.DOTALL)
 # Recorded lines that the links do not print: the rest of a stack trace, a stack trace about a CSV file that is in order, and an
 # advertisement for a protocol that the links do not speak.
-JAVA_ONLY = re.compile(r"^! (Caused by: |com\.fasterxml\.|The consumer rebalance protocol \(KIP-848\))")
+JAVA_ONLY = re.compile(r"^! (Caused by: |The consumer rebalance protocol \(KIP-848\))")
 SECONDS = {}  # of each invocation, by (scene, whether links ran it)
 
 

@@ -139,7 +139,7 @@ class GroupReset {
     if (scenario_.file) {
       const CommittedOffsets& listed = (*scenario_.file)[coordinator.group()];
       if (listed.empty())
-        PrintLine(fmt::format("\nError: No reset plan for group {} found",
+        PrintLine(fmt::format("\nError: No reset plan for group {} found.",
                               Printable(coordinator.group())));
       return listed;
     }

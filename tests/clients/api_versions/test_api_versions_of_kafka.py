@@ -64,7 +64,6 @@ class Ours(ClusterTest):
 
 
 class KafkaWithReceiver(Kafka):
-    VERSION = "4.4.0"
     PROPERTIES = ("metric.reporters=Receiver",)
 
     def __init__(self, folder):

@@ -24,16 +24,12 @@ BLOCKED = "max.connections.per.ip.overrides=192.0.2.1:0"
 WARNING = 'kronika_health_warning{kind="protective_setting_ignored"}'
 
 
-class NewestKafka(Kafka):
-    VERSION = "4.4.0"
-
-
 @clients.needs("java")
 class Table(unittest.TestCase):
     def test_it_has_the_settings_of_kafkas_jars(self):
         source = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kronika-test-"))) / "Settings.java"
         source.write_text(LIST_SETTINGS)
-        kafkas = run(["java", "-XX:TieredStopAtLevel=1", "-cp", NewestKafka.jars() / "*", source], 120).stdout.split()
+        kafkas = run(["java", "-XX:TieredStopAtLevel=1", "-cp", Kafka.jars() / "*", source], 120).stdout.split()
         listed = {name for cell in re.findall(r"(?m)^\| `(.+?)` \|", PAGE.read_text()) for name in cell.split("`, `")}
         self.assertEqual(set(kafkas) | READ_BY_THE_AUTHORIZER, listed, "give each setting a row in config/kafka_setting_table.cc")
 

@@ -16,7 +16,7 @@ import clients
 import members
 import results
 import wire
-from cluster import PEER_IS_KAFKA, Kafka, long_form
+from cluster import PEER_IS_KAFKA, long_form
 from process import ROOT, Process, run, wait_for
 from schemas import APIS, ERRORS
 from secured import SecuredTest
@@ -26,7 +26,6 @@ from members import MISSING_INTERNAL_TOPICS, StreamsMember, counting
 PARTITIONS, ROUND, SECONDS = 4, 200, 180
 NAMES = ["zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"]
 LOWER_BOUNDS_OF_KAFKA = {"group.streams.min.heartbeat.interval.ms": 100, "group.streams.min.session.timeout.ms": 1000}
-Kafka.VERSION = "4.4.0"  # of the peer and its tools
 only_kronika = unittest.skipIf(PEER_IS_KAFKA, "needs Kronika's commands, or three brokers")
 
 
@@ -166,9 +165,8 @@ class Application(StreamsStage):
 
 class Tools(StreamsStage):
     def tool(self, *words):
-        home = {"KAFKA_HOME_DIR": str(Kafka.jars().parent), "KAFKA_VERSION": Kafka.VERSION}
         done = run([ROOT / "bench" / "peer" / "kafka.sh", "tool", "streams-groups", "--bootstrap-server", self.cluster.bootstrap, *words],
-                   120, False, home)
+                   120, False)
         return [" ".join(line.replace(self.group, "G").split()) for line in done.stdout.splitlines() if line.strip()]
 
     @long_form

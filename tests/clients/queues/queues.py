@@ -29,7 +29,7 @@ NOT_YET = {"NOT_LEADER_OR_FOLLOWER", "OFFSET_NOT_AVAILABLE"}
 LOCK, LIMIT, LOCKS = "share.record.lock.duration.ms", "share.delivery.count.limit", "share.partition.max.record.locks"
 START, LETTERS = "share.auto.offset.reset", "errors.deadletterqueue.topic.name"
 ENABLE = {"errors.deadletterqueue.group.enable": "true"}
-only_kronika = unittest.skipIf(PEER_IS_KAFKA, "Kafka 4.3 does not do this")
+only_kronika = unittest.skipIf(PEER_IS_KAFKA, "Kafka does not do this")
 
 
 def now_ms():

@@ -1,4 +1,4 @@
-"""Stock share consumers: Java 4.3 and 4.4, franz-go and librdkafka. Each is one process for all cases (matrix/README.md)."""
+"""Stock share consumers: Java, franz-go and librdkafka. Each is one process for all cases (matrix/README.md)."""
 
 import sys
 import time
@@ -12,16 +12,12 @@ from queues import ACCEPT, LIMIT, LOCK, REJECT, RELEASE, SECONDS, QueueTest, Rec
 import bounds
 import by_hand
 import results
-from callers import CONFLUENT, FRANZ_GO, JAVA, Caller, Conversation, Refused
+from callers import CONFLUENT, FRANZ_GO, JAVA, Conversation, Refused
 from cluster import repeats
-from drivers import INSTALLED, JVM, KAFKA
 from process import wait_for
 
-NEWER_JAR = KAFKA / "schemas" / "kafka-clients-4.4.0.jar"  # tests/fetch.sh gets it for its message definitions
-OTHER_JARS = [jar for jar in (KAFKA / "libs").glob("*.jar") if not jar.name.startswith("kafka")]
-NEWER_JAVA = Caller(JAVA.name, *JVM[1:-1], ":".join(map(str, [NEWER_JAR, *OTHER_JARS, INSTALLED / "java"])), "Calls", program=JVM[0])
-CALLERS = {"Java 4.3": JAVA, "Java 4.4": NEWER_JAVA, "franz-go": FRANZ_GO, "librdkafka": CONFLUENT}
-OF_VERSION_2 = ("Java 4.3", "Java 4.4", "franz-go")  # of ShareFetch, which has renewal and the strict record limit
+CALLERS = {"Java": JAVA, "franz-go": FRANZ_GO, "librdkafka": CONFLUENT}
+OF_VERSION_2 = ("Java", "franz-go")  # of ShareFetch, which has renewal and the strict record limit
 # What a record's value asks for at each delivery, and so the delivery counts that are seen.
 FATES = {"accept": [ACCEPT], "reject": [REJECT], "retry": [RELEASE, ACCEPT], "fail": [RELEASE] * 3}
 
@@ -29,7 +25,7 @@ FATES = {"accept": [ACCEPT], "reject": [REJECT], "retry": [RELEASE, ACCEPT], "fa
 class StockClients(QueueTest):
     @classmethod
     def missing(cls):
-        reasons = [caller.missing() for caller in CALLERS.values()] + [not NEWER_JAR.exists() and f"not installed: {NEWER_JAR.name}"]
+        reasons = [caller.missing() for caller in CALLERS.values()]
         return next(filter(None, reasons), None) or super().missing()
 
     @classmethod
@@ -58,7 +54,7 @@ class StockClients(QueueTest):
     def test_all_in_one_group(self):
         queue, written, partitions = self.new_queue({LIMIT: 3}, 3), [], range(3)
         versions = self.each(lambda _, client: self.join(client, queue, count=4))
-        self.assertEqual(["4.3", "4.4"], [versions[name][:3] for name in ("Java 4.3", "Java 4.4")])
+        self.assertEqual("4.4", versions["Java"][:3])
         counts, seen = defaultdict(list), defaultdict(set)
 
         def work(name, client):
@@ -141,7 +137,7 @@ class StockClients(QueueTest):
         self.each(finish_one)
         self.each(lambda name, _: queues[name].change_leader())
         self.each(finish_one)
-        victim = queues["Java 4.3"].leader()
+        victim = queues["Java"].leader()
         for queue in queues.values():
             while queue.leader() != victim:
                 queue.change_leader()

@@ -7,7 +7,7 @@ from schemas import ERRORS
 
 FILE = Path(__file__).with_name("kafka.txt")
 HEAD = """\
-# What Apache Kafka 4.3.1 with its StandardAuthorizer answers to cases.py; test_rights_matrix.py writes and reads this file.
+# What Apache Kafka 4.4.0 with its StandardAuthorizer answers to cases.py; test_rights_matrix.py writes and reads this file.
 # A line of callers is followed by their answer. "topic:read" has only that right, and "-topic:read" has everything with that one
 # denied. A caller that is left out gets the answer of "nothing", or with a minus that of "everything".
 """

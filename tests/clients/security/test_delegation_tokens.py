@@ -268,7 +268,6 @@ class Tokens(SameAsKafka, SecuredTest):
 class KafkaWithTokens(Kafka):
     """One broker, with the listeners SSL and SASL_SSL on the ports of two more."""
 
-    VERSION = "4.4.0"
     client, properties = Secured.client, Secured.properties
 
     def __init__(self, folder):
