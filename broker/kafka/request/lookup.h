@@ -10,6 +10,7 @@
 #include "broker/kafka/request/record_services.h"
 #include "broker/kafka/request/repeats.h"
 #include "broker/kafka/request/request.h"
+#include "broker/model/kafka_error.h"
 
 namespace kronika::broker {
 
