@@ -15,6 +15,7 @@ import format as form  # noqa: E402
 import heaps  # noqa: E402
 import links  # noqa: E402
 import look  # noqa: E402
+import older_files  # noqa: E402
 import planted  # noqa: E402
 import private_names  # noqa: E402
 import secrecy  # noqa: E402
@@ -247,6 +248,14 @@ class Heaps(TreeTest):
 
     def of_class(self, member, count, keyword="class"):
         return self.problems(heaps, wal__a_h=f"{keyword} Big {{\n" + f"  {member}\n" * count + "};\n")
+
+    def test_the_exception_of_an_unsplit_class_only_falls(self):
+        older_files.write(Tree(self.root), {"functions of wal:Big": 42}, heaps.UNSPLIT)
+        self.write(heaps.EXCEPTIONS, "functions of wal:Big: 43, several jobs\n")
+        self.assert_one(self.of_class("void F();", 43), "may not rise")
+        self.of_class("void F();", 41)
+        self.assertEqual([], self.record(heaps))
+        self.assertEqual({"functions of wal:Big": 41}, older_files.read(Tree(self.root), heaps.UNSPLIT))
 
     def test_members_of_a_class(self):
         for what, member, keyword in (("functions", "int a() { return 1; }", "class"), ("public functions", "void F();", "struct"),

@@ -3,11 +3,13 @@
 Every declared function counts, however short, unless it is deleted or defaulted. What exceeds a limit is listed in heaps_exceptions.txt
 with its exact size and the reason. `--record` lowers those sizes and removes exceptions that are no longer needed.
 A struct that is a table, with one field for each key, has the size "any". Folders of tests have no limit.
+The classes that wait to be split also have their sizes in a sealed table, so that their exceptions cannot be raised.
 """
 
 import re
 from collections import Counter
 
+import older_files
 import records
 from classes import members
 from sizes import functions
@@ -15,6 +17,7 @@ from tree import CODE
 
 LIMITS = {"files": 40, "functions": 40, "public functions": 30, "data members": 30, "source files": 2}
 EXCEPTIONS = "tests/tidy/heaps_exceptions.txt"
+UNSPLIT = "unsplit_classes"
 
 # One file for each API or decision: their number is not ours to choose.
 LISTS = ("broker/kafka/api", "proto/kafka", "docs/decisions")
@@ -50,9 +53,12 @@ def excesses(tree):
 
 def compare(tree, sizes):
     allowed = {(what, name): int(size) for what, name, size, _ in EXCEPTION.findall(exceptions(tree))}
+    sealed = older_files.read(tree, UNSPLIT)
     for what, name in sorted({*sizes, *allowed}):
         size, limit = sizes.get((what, name), 0), allowed.get((what, name), LIMITS.get(what))
-        if size > limit:
+        if size > sealed.get(f"{what} of {name}", size):
+            yield f"{what} of {name}: {size}; its exception may not rise: extract a responsibility first"
+        elif size > limit:
             yield f"{what} of {name}: {size}, at most {limit}: split it by responsibility, or give the reason in {EXCEPTIONS}"
         elif size < limit:
             yield f"{what} of {name}: the exception for {limit} is stale: run {records.command('heaps')}"
@@ -70,4 +76,7 @@ def record(tree):
         return f"{line['what']} of {line['name']}: {size}, {line['reason']}\n" if size else ""
 
     (tree.root / EXCEPTIONS).write_text(EXCEPTION.sub(lowered, tree.text(EXCEPTIONS)))
+    if sealed := older_files.read(tree, UNSPLIT):
+        now = {f"{what} of {name}": size for (what, name), size in sizes.items()}
+        older_files.write(tree, {key: min(size, now[key]) for key, size in sealed.items() if key in now}, UNSPLIT)
     return compare(tree, sizes)
