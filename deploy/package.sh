@@ -41,6 +41,9 @@ build_with() {
 }
 
 build_optimized() {
+  local python
+  python="python$(<"$root/.python-version")"
+  command -v "$python" >/dev/null || die "the training needs $python on the PATH"
   mkdir -p "$root/build"
   exec 9>"$build.lock"
   flock -n 9 || die "another package.sh builds in $build; wait for its end"
@@ -49,7 +52,7 @@ build_optimized() {
   build_with generate
   say "step 2 of 3: loading three brokers of it for half a minute"
   unset "${!KRONIKA_@}"  # they would give these brokers the directories and logins of the user's own
-  KRONIKA_BIN="$build/kronika" python3 "$parts/train.py" >&2 ||
+  KRONIKA_BIN="$build/kronika" "$python" "$parts/train.py" >&2 ||
     die "the training failed, see above; --from build/release packs the quickstart's program without it"
   say "step 3 of 3: building the program by these counts"
   build_with use

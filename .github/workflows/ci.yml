@@ -65,7 +65,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           environment-name: tools
-          create-args: nodejs=26
+          create-args: python=3.15 nodejs=26
       - run: deploy/toolchain.sh
       - run: micromamba run -n tools .ci/release "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v4

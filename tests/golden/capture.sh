@@ -52,7 +52,7 @@ done
 
 frames=tests/golden/frames
 work="$(mktemp -d)"
-read -r target listen < <(PYTHONPATH=tests/support /usr/bin/python3 -c 'import ports; print(ports.base_port(1, (0, 100)), ports.free_port())')
+read -r target listen < <(PYTHONPATH=tests/support tests/python -c 'import ports; print(ports.base_port(1, (0, 100)), ports.free_port())')
 export KAFKA_BROKERS=1 KAFKA_PORT=$target KAFKA_ADVERTISED_PORT=$listen KAFKA_HEAP=256m
 # Data of this run only; the jars are shared.
 export KAFKA_HOME_DIR="$work/kafka"
@@ -76,7 +76,7 @@ capture() {  # name, client, command...
   ((${#wanted[@]} == 0)) || [[ " ${wanted[*]} " == *" $name "* ]] || return 0
   echo "capturing $name"
   # Room for one large record batch is not needed; the frames are read by people, too.
-  /usr/bin/python3 tests/golden/capture.py --listen "$listen" --target "$target" --client "$client" --server "$server" \
+  tests/python tests/golden/capture.py --listen "$listen" --target "$target" --client "$client" --server "$server" \
     --out "$frames/$name.txt" -- "$@" >"$work/$name.out" 2>&1 || { cat "$work/$name.out"; echo "failed: $name"; exit 1; }
 }
 at="127.0.0.1:$listen"
