@@ -59,8 +59,8 @@ Status CheckTypes(const std::vector<std::string>& types) {
       return BadInput("Duplicate entity type(s) specified: " + type);
     if (std::ranges::contains(std::views::values(kEntityOptions), type)) continue;
     return BadInput(
-        fmt::format("Invalid entity type {}, the entity type must be one of topics, clients, "
-                    "users, brokers, ips, client-metrics, groups, broker-loggers with a "
+        fmt::format("Invalid entity type {}, the entity type must be one of broker-loggers, "
+                    "topics, clients, users, brokers, ips, client-metrics, groups with a "
                     "--bootstrap-server or --bootstrap-controller argument",
                     type));
   }
@@ -146,7 +146,7 @@ Result<config::Properties> ParsePairs(std::string_view text) {
   for (const auto& pair : pairs) {
     if (pair.size() != 2 || in_brackets) {
       return BadInput(
-          "requirement failed: Invalid entity config: all configs to be added must be in the "
+          "Invalid entity config: all configs to be added must be in the "
           "format \"key=val\" or  \"key=[val1,val2]\" to group values which contain commas.");
     }
     out[std::string(JavaTrim(pair[0]))] = JavaTrim(pair[1]);
