@@ -69,6 +69,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # g++ collects its garbage from 128 MB on, which slows a large unit. And it takes a file that a unit includes for a header, whose
   # private types it warns of.
   target_compile_options(kronika_flags INTERFACE --param=ggc-min-heapsize=800000 --param=ggc-min-expand=50 -Wno-subobject-linkage)
+  # GCC 16 takes the move of a std::expected that holds an error for a read of its value.
+  target_compile_options(kronika_flags INTERFACE -Wno-maybe-uninitialized)
 endif()
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
   # The brokers of a mixed cluster must compute the same results. The last flag silences notes about the ABI of g++ before version 10.
