@@ -22,8 +22,8 @@ namespace kronika::broker {
 
 class MigrationWait {
  public:
-  // A broker dials one with a lower id only after two seconds.
-  static constexpr Duration kFirstSilence = std::chrono::seconds(3);
+  // A broker dials one with a lower id only after two seconds, and the dial may take three.
+  static constexpr Duration kFirstSilence = std::chrono::seconds(6);
   // A dial of an address that does not answer takes three seconds.
   static constexpr Duration kSilence = std::chrono::seconds(5);
 
