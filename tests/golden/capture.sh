@@ -63,10 +63,10 @@ ln -s "$jars/libs" "$KAFKA_HOME_DIR/libs"
 trap 'bench/peer/kafka.sh stop; rm -rf "$work"' EXIT
 bench/peer/kafka.sh start auto.create.topics.enable=true num.partitions=1
 
-server="Apache Kafka 4.3.1"
+server="Apache Kafka 4.4.0"
 kcat_version="kcat $(dpkg-query -W -f '${Version}' kcat 2>/dev/null), librdkafka $(dpkg-query -W -f '${Version}' librdkafka1 2>/dev/null)"
 python_version="kafka-python $(/usr/bin/python3 -c 'import kafka; print(kafka.__version__)')"
-java_version="Apache Kafka's Java tools 4.3.1"
+java_version="Apache Kafka's Java tools 4.4.0"
 [[ -d tests/clients/kafkajs/node_modules ]] || npm ci --prefix tests/clients/kafkajs --silent --no-audit --no-fund
 js_version="kafkajs $(node -p 'require("./tests/clients/kafkajs/node_modules/kafkajs/package.json").version')"
 
