@@ -17,7 +17,6 @@ kronika_sources(kronika_base UNIT tls_and_s3
 # Kerberos. Only the headers are needed: the library is loaded when GSSAPI is used.
 pkg_check_modules(GSSAPI REQUIRED mit-krb5-gssapi)
 kronika_sources(kronika_base UNIT tls_and_s3 crypto/gss_library.cc crypto/kerberos.cc crypto/kerberos_rules.cc)
-# Not GSSAPI_INCLUDE_DIRS: CMake 3.25 has an -isystem path there only in its first run, so a second run would recompile base.
 target_include_directories(kronika_base SYSTEM PRIVATE ${GSSAPI_INCLUDEDIR})
 
 # Deterministic stand-ins for the loop, the disk and the store; for tests and the simulator, never in the daemon.

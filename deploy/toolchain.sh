@@ -4,8 +4,8 @@
 #
 #   toolchain.sh
 #
-# Safe to repeat. All programs then load GCC 16's C++ library, which is compatible with older ones. To undo it, delete that folder
-# and the links to it in /usr/local/bin and /usr/local/lib, and run ldconfig. Exit codes: 0 done, 1 failed, 2 usage.
+# Safe to repeat. All programs then load GCC 16's C++ library, which is compatible with older ones. To undo it, delete that folder, the
+# links to it in /usr/local/bin, and /etc/ld.so.conf.d/00-kronika.conf, and run ldconfig. Exit codes: 0 done, 1 failed, 2 usage.
 set -euo pipefail
 umask 022
 prefix=/opt/kronika-toolchain
@@ -17,24 +17,29 @@ command -v micromamba >/dev/null || die "micromamba is not on the PATH; see http
 
 machine="$(uname -m)"
 platform="linux-${machine/x86_64/64}"
-programs=(bin/{gcc,g++,cc,c++,gcc-ar,gcc-ranlib,cmake,ctest} lib/{libstdc++.so.6,libgcc_s.so.1})
-for name in "${programs[@]}"; do
-  [[ ! -e /usr/local/$name || $(readlink "/usr/local/$name") == "$prefix"/* ]] ||
-    die "/usr/local/$name belongs to another installation; remove it first"
+for name in gcc g++ cc c++ gcc-ar gcc-ranlib cmake ctest; do
+  [[ ! -e /usr/local/bin/$name || $(readlink "/usr/local/bin/$name") == "$prefix"/* ]] ||
+    die "/usr/local/bin/$name belongs to another installation; remove it first"
 done
 
-[[ -x $prefix/conda/bin/cmake ]] ||
-  micromamba create -q -y -p "$prefix/conda" --override-channels -c conda-forge "gxx_impl_$platform=16" cmake=4.4
+# Apart from each other: the linker searches the compiler's folder, and CMake brings an OpenSSL and a libcurl of its own.
+get() { micromamba create -q -y -p "$prefix/$1" --override-channels -c conda-forge "$2"; }
+gcc="$prefix/gcc/bin/$machine-conda-linux-gnu"
+[[ -x $gcc-g++ ]] || get gcc "gxx_impl_$platform=16"
+[[ -x $prefix/cmake/bin/cmake ]] || get cmake cmake=4.4
+# Every program would search conda's libraries first, on any machine.
+sed -i 's/ *%{!static:-rpath [^}]*}//' "$prefix"/gcc/lib/gcc/*/*/specs
+
 mkdir -p "$prefix"/{bin,lib}
-for name in "${programs[@]}"; do
-  case ${name#bin/} in
-    gcc | g++ | cc | c++)  # By themselves they would read conda's glibc, and none of the distribution's libraries.
-      printf '#!/bin/sh\nexec %s --sysroot=/ "$@"\n' "$prefix/conda/bin/$machine-conda-linux-gnu-${name#bin/}" >"$prefix/$name"
-      chmod +x "$prefix/$name" ;;
-    gcc-*) ln -sf "$prefix/conda/bin/$machine-conda-linux-gnu-${name#bin/}" "$prefix/$name" ;;
-    *) ln -sf "$prefix/conda/$name" "$prefix/$name" ;;
-  esac
-  ln -sf "$prefix/$name" "/usr/local/$name"
+for name in gcc g++ cc c++; do
+  # By themselves they would read conda's glibc, and none of the distribution's libraries.
+  printf '#!/bin/sh\nexec %s --sysroot=/ "$@"\n' "$gcc-$name" >"$prefix/bin/$name"
+  chmod +x "$prefix/bin/$name"
 done
+for name in gcc-ar gcc-ranlib; do ln -sf "$gcc-$name" "$prefix/bin/$name"; done
+ln -sf "$prefix"/cmake/bin/{cmake,ctest} "$prefix/bin/"
+ln -sf "$prefix"/bin/* /usr/local/bin/
+cp -u "$prefix"/gcc/lib/{libstdc++.so.6,libgcc_s.so.1} "$prefix/lib/"
+echo "$prefix/lib" >/etc/ld.so.conf.d/00-kronika.conf
 ldconfig
 echo "toolchain: GCC $(/usr/local/bin/g++ -dumpfullversion) and $(/usr/local/bin/cmake --version | head -n 1) are in /usr/local/bin"

@@ -73,6 +73,8 @@ flock 9
 if [[ ! -d $compiler/conda-meta ]]; then
   command -v micromamba >/dev/null || die "micromamba is not on the PATH; it gets the cross compiler from conda-forge"
   micromamba create -q -y -p "$compiler" --override-channels -c conda-forge "gxx_impl_linux-aarch64=$gcc" >&2
+  # Every program would search this folder for its libraries, on any machine.
+  sed -i 's/ *%{!static:-rpath [^}]*}//' "$compiler"/lib/gcc/*/*/specs
   rm -rf "$sysroot"
 fi
 work="$(mktemp -d)"
