@@ -129,8 +129,10 @@ class ClangTidy(LintTest):
         os.environ["KRONIKA_LINT_BASE"] = "base"
         self.assertEqual([["wal/b.cc"], ["wal/c.cc"]], self.linted_batches(wal__c_cc=""))
         self.assert_one(self.lint(), "wal/b.cc:1: variable 'planted'")
-        self.linter.sampling = True
-        self.assertIn("wal/a.cc", sum(self.linted_batches(), []))
+        with mock.patch.object(self.linter, "sampling", True):
+            self.assertIn("wal/a.cc", sum(self.linted_batches(), []))
+        self.write(".clang-tidy", "")
+        self.assertEqual(4, len(sum(self.linted_batches(), [])))
 
     def test_files_outside_the_build(self):
         self.assertEqual(2, len(self.lint(base__c_h="struct C { C(int); };\n", tests__d_cc="int d = 0;\n")))

@@ -113,7 +113,7 @@ class Linter:
         passes = self.valid_passes(tree, digests)
         if self.is_slow and not (recording or self.long_form or pass_cache.read(self.name)):
             changed = pass_cache.changed_files(tree)
-            passes = {name: digest for name, digest in digests.items() if name not in changed}
+            passes = {name: digest for name, digest in digests.items() if changed.isdisjoint((name, *self.settings))}
             print(f"{self.name}: there is no cache of passes, so {len(passes)} unchanged files are trusted", flush=True)
         for name in self.sample(tree, passes):
             del passes[name]
