@@ -17,12 +17,14 @@ namespace kronika::sim {
 namespace {
 
 // As a checkpoint that is behind does. The timers end with the broker's loop.
-void LimitJournalAtTimes(SimBroker& broker, bool limits) {
+void LimitJournalAtTimes(SimScheduler& scheduler, SimBroker& broker, bool limits) {
   if (broker.ended()) return;  // at the first call, further shards have yet to start
-  for (broker::Shard* shard : broker.shards())
-    shard->journal().LimitRate(limits ? std::optional<std::uint64_t>(20'000) : std::nullopt);
+  scheduler.Intervene([&] {
+    for (broker::Shard* shard : broker.shards())
+      shard->journal().LimitRate(limits ? std::optional<std::uint64_t>(20'000) : std::nullopt);
+  });
   broker.loop().RunAfter(std::chrono::milliseconds(limits ? 300 : 4000),
-                         [&broker, limits] { LimitJournalAtTimes(broker, !limits); });
+                         [&, limits] { LimitJournalAtTimes(scheduler, broker, !limits); });
 }
 
 // That of a loop which is now and then busy.
@@ -254,7 +256,8 @@ void SimBroker::Run(const metadata::Identity& identity, Mailbox::Delay mailbox_d
     repairs_before_.expected +=
         std::min(missing, std::exchange(repairs_before_.rebuilds_cut_short, 0));
     if (source_) broker_->mirrors()->SetSource(source_.get());
-    if (plan_.journal.forced_run_mode_period > Duration()) LimitJournalAtTimes(*this, false);
+    if (plan_.journal.forced_run_mode_period > Duration())
+      LimitJournalAtTimes(scheduler_, *this, false);
     ServeWhenReady();
   });
 }
@@ -396,8 +399,10 @@ SimBroker::Repairs SimBroker::repairs() const {
 void SimBroker::EndLife() {
   if (!loop_) return;
   listens_ = false;
-  returned_before_ = returned();
-  repairs_before_ = repairs();
+  scheduler_.Intervene([this] {
+    returned_before_ = returned();
+    repairs_before_ = repairs();
+  });
   const bool was_started = broker_ && broker_->started();
   if (const auto* offline = was_started ? broker_->repair_parts().disks.repairs() : nullptr)
     repairs_before_.rebuilds_cut_short += offline->under_way();

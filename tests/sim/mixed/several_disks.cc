@@ -71,9 +71,11 @@ void MoveAtTimes(MixedCluster& mixed) {
   if (!chosen) return;
   SimBroker& broker = *chosen->broker;
   if (CompletedMoves(broker) > 0) cluster.Count("moves between disks seen");
-  const auto move_to = [&broker, group = chosen->group](DataDirId target) {
-    broker::Replica* replica = broker.paused() ? nullptr : broker.FindReplica(group);
-    if (replica != nullptr) replica->MoveTo(target);
+  const auto move_to = [&cluster, &broker, group = chosen->group](DataDirId target) {
+    cluster.scheduler().Intervene([&] {
+      broker::Replica* replica = broker.paused() ? nullptr : broker.FindReplica(group);
+      if (replica != nullptr) replica->MoveTo(target);
+    });
   };
   move_to(DrawOtherDir(cluster.rng(), broker, chosen->dir));
   if (cluster.rng().Chance(0.2))
