@@ -8,6 +8,7 @@
 #include "metadata/controller/alter_configs.h"
 #include "metadata/identity/founding_advice.h"
 #include "metadata/identity/identity.h"
+#include "metadata/image/migration.h"
 #include "metadata/store/codec.h"
 #include "metadata/store/store.h"
 #include "tests/unit/metadata/world.h"
@@ -157,9 +158,7 @@ TEST_F(AccessTest, TheRightToChangeConfigsDoesNotSwitchRightsOff) {
 
 TEST_F(AccessTest, AClusterThatWasRaisedTo17HasNoLockoutProtection) {
   world_ = World::Registered(1, 16);
-  ControllerView view = world_.View();
-  view.known_versions = {{{1}, 17}};
-  world_.Must(RaiseFormatVersion(view, 17).value());
+  world_.Must(MigrationRecords());
   EXPECT_FALSE(Alter({.scope = ConfigScope::kBroker, .replaces_all = true}));
   EnforceWithAlice();
   EXPECT_FALSE(Change(AclFilter{}));
