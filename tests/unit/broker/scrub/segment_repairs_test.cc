@@ -108,6 +108,7 @@ class CorruptReplica : public replicas_test::ReplicasTest {
                              requested_.insert(request.range.from);
                              done(Fail(peer_error_, "no records"));
                            });
+    rpc::ConfirmVoter::Serve(peer.calls(), [](BrokerId, GroupId, auto done) { done(Nothing()); });
   }
   CheckReport Check(const std::string& topic) {
     CheckReport out;
