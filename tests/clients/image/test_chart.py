@@ -272,6 +272,15 @@ class Chart(unittest.TestCase):
                      "https://localhost:9644/console/api/topics"])
         self.assertIn("load-0", shown.stdout)
 
+    def test_the_steps_of_a_migration_stop_all_brokers_and_keep_the_volumes(self):
+        self.install()
+        self.write()
+        self.ask("DELETE", STATEFUL_SET, {"propagationPolicy": "Foreground"})
+        wait_for(lambda: not self.ask("GET", STATEFUL_SET), 120, "the StatefulSet and its pods are gone", 0.5)
+        self.control.call("helm", "-n", "trial", "upgrade", "kronika", self.chart, "--reset-then-reuse-values", "--wait")
+        self.await_pods(3)
+        self.assert_nothing_is_lost()
+
     def test_another_install_goes_on_with_the_claims_or_is_refused(self):
         self.install("--set", "stopWaitSeconds=0")
         self.write()
