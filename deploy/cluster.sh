@@ -296,11 +296,11 @@ YAML
   ((${#settings[@]} == 0)) || printf '%s\n' "${settings[@]}" >>"$(node "$i")/kronika.yaml"
 }
 
-# The brokers share this host, so none may size its shards by all of it. Earlier releases do not know the key.
+# The brokers share this host, so none may size its shards by all of it.
 pin_shards() {
   local file
   file=$(node "$1")/kronika.yaml
-  if ! grep -q '^shards:' "$file" && [[ $("$binary" config keys 2>/dev/null) =~ [[:space:]]shards[[:space:]] ]]; then
+  if ! grep -q '^shards:' "$file"; then
     echo "shards: 0" >>"$file"
   fi
 }

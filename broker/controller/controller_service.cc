@@ -226,8 +226,16 @@ metadata::Records ControllerService::RemoveHiddenTopics(
   return out;
 }
 
-// The quorum that commits it runs a release that knows the version, and no other broker is asked.
+// Release 0.5.0 would follow, so each broker that answers has to be known to run a later one. One
+// that is down is not asked.
 void ControllerService::ProposeMigration() {
+  for (const raft::ReplicaStatus& replica : group_->node().status().replicas) {
+    if (!replica.active || replica.id == group_->self()) continue;
+    const auto known = abilities_.find(replica.id.broker);
+    if (known == abilities_.end() ||
+        known->second.metadata_version <= metadata::kOldestServedVersion)
+      return;
+  }
   const std::string records = metadata::EncodeRecords(metadata::MigrationRecords());
   const auto index = group_->Propose(raft::EntryType::kData, Slice::CopyOf(records));
   if (!index) return;  // ProposeNextStep() is called again

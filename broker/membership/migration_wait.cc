@@ -71,7 +71,8 @@ std::string MigrationWait::Reason() const {
                      older.size() == 1 ? "" : "s", fmt::join(older, ", "),
                      metadata::kMigrationAdvice,
                      done_ ? ". Nothing was changed, so this broker's previous release can be "
-                             "started again instead"
+                             "started again instead. Do that if the cluster already has version "
+                             "17, until this broker has caught up"
                            : "");
 }
 

@@ -35,6 +35,19 @@ void FollowImage(ReceiptKv& store, const metadata::Image& image) {
   if (image.format_version >= metadata::kOldestServedVersion) store.Enable();
 }
 
+// Only a controller of release 0.5.0 registers a run before the migration: that of an empty broker,
+// which could not know the cluster's version. If it stayed, it would get replicas and a vote.
+Status CheckNotJoinedTooEarly(const metadata::BrokerRegistered& self,
+                              const metadata::Image& image) {
+  const metadata::Broker* known = image.FindBroker(self.broker);
+  if (!metadata::NeedsMigration(image) || known == nullptr || !known->registered ||
+      known->directory != self.directory || known->boot_epoch != self.boot_epoch)
+    return {};
+  return Fail(ErrorCode::kUnsupported,
+              fmt::format("an older release runs this cluster at metadata version {}, and {}",
+                          image.format_version, metadata::kMigrationAdvice));
+}
+
 auto AskForCatchUps(const Sharded<Shard>& shards) {
   return [reader = std::make_shared<ShardMetricsReader>(shards)](auto done) {
     reader->Read(
@@ -162,6 +175,8 @@ void Broker::MakeSurvivor(StoredState& stored) {
 void Broker::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
   if (Status own = lifecycle_.CheckNotReplaced(*image); !own) return Fatal(own.error());
   if (Status own = CheckOwnClaim(config_.self, *image); !own) return Fatal(own.error());
+  if (Status joined = CheckNotJoinedTooEarly(config_.self, *image); !joined && !survivor_->held())
+    return Fatal(joined.error());
   if (fatal_ && shards_->further() > 0) return;
   FollowImage(local_disk_->store(), *image);
   if (membership_->registered()) {

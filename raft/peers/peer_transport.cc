@@ -69,8 +69,7 @@ Status PeerTransportImpl::Listen() {
 Status PeerTransportImpl::AcceptGrpc(PeerConnection connected) {
   if (options_.choice == TransportChoice::kSockets) {
     return Fail(ErrorCode::kUnsupported,
-                "it uses gRPC, but peer_transport is 'sockets' on this broker; set 'accept_grpc', "
-                "or upgrade the connecting broker if it supports only metadata version 1");
+                "it uses gRPC, but peer_transport is 'sockets' on this broker; set 'accept_grpc'");
   }
   if (next_step_ && connected.session) next_step_->OnHandshake(connected.certified);
   return grpc_.Accept(std::move(connected));

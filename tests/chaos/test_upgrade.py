@@ -9,6 +9,7 @@ and copies the rest in transactions. No offset goes back, and no record is lost 
 
 import os
 import re
+import shutil
 import signal
 import sys
 import unittest
@@ -187,6 +188,30 @@ class BelowVersion17(test_first_release.FirstRelease):
         self.assertEqual(17, self.metadata_version(0))
         self.start(program=(EARLIER,), only=(1,))
         self.assert_all_there()
+
+    def test_nothing_migrates_while_an_older_broker_that_started_late_answers(self):
+        self.start(until="waiting for quorum to migrate", only=(0,))
+        late = self.launch(1, (EARLIER,))
+        wait_for(lambda: " is the controller" in late.output(), 30, "the two have a leader")
+        self.start(until="waiting", only=(2,))
+        self.assertEqual(1, self.metadata_version(0))
+        late.stop()
+        wait_for(lambda: self.ready(0) and self.ready(2), 60, "the others migrate")
+        self.assert_all_there()
+
+    def test_an_empty_broker_stops_with_the_way_out(self):
+        self.start(program=(EARLIER,))
+        self.brokers.pop().stop()
+        node, admin = self.founded / "node2", f"127.0.0.1:{self.port + 552}"
+        shutil.rmtree(node / "data")
+        run([BINARY, "format", "--config", node / "kronika.yaml", "--from", f"http://{admin}", "--replace", "3"])
+        directory = re.search(r"directory (\S+)", (node / "data" / "identity").read_text())[1]
+        joiner = self.launch(2)
+        replace = [EARLIER, "broker", "replace", "3", f"--uuid={directory}", "--admin", admin]
+        wait_for(lambda: run(replace, check=False).returncode == 0 or not joiner.running(), 60, "it is admitted")
+        self.assertNotEqual(0, joiner.wait(30))
+        self.assertRegex(joiner.output(), "an older release runs this cluster at metadata version 1.*stop all brokers")
+        self.assertEqual(1, self.metadata_version(0))
 
 
 if __name__ == "__main__":
