@@ -36,7 +36,9 @@ Status DeleteShareGroups(client::Cluster& cluster, const Arguments& arguments) {
   for (const std::string& group : groups) {
     if (!states.contains(group)) {
       objections[group] = fmt::format(
-          "java.lang.IllegalArgumentException: Group '{}' is not a share group.", Printable(group));
+          "org.apache.kafka.common.errors.GroupIdNotFoundException: Group '{}' is not a "
+          "share group.",
+          Printable(group));
     } else if (states[group] != "Empty") {
       objections[group] = JavaException{kafka::KafkaError::kNonEmptyGroup,
                                         fmt::format("Share group '{}' is not EMPTY.", group)}
@@ -85,9 +87,12 @@ UseCheck CheckShareResetUse(const Arguments& arguments) {
   KRONIKA_TRY(CheckOneScenario(arguments));
   KRONIKA_TRY(needs({"--execute", "--dry-run"}, "the option: [execute] or [dry-run]"));
   KRONIKA_TRY(needs({"--group"}, "the option: [group]"));
-  KRONIKA_TRY(needs({"--all-topics", "--topic"}, "one of these options: [all-topics], [topic]"));
-  KRONIKA_TRY(needs({"--to-datetime", "--to-earliest", "--to-latest"},
-                    "one of these options: [to-datetime], [to-earliest], [to-latest]"));
+  KRONIKA_TRY(needs({"--all-topics", "--from-file", "--topic"},
+                    "one of these options: [all-topics], [from-file], [topic]"));
+  KRONIKA_TRY(needs({"--from-file", "--to-current", "--to-datetime", "--to-earliest", "--to-latest",
+                     "--to-offset"},
+                    "one of these options: [from-file], [to-current], [to-datetime], "
+                    "[to-earliest], [to-latest], [to-offset]"));
   // Kafka's tool would take the topics that are named.
   KRONIKA_TRY(Exclude(arguments, "--topic", {"--all-topics"}));
   if (arguments.List("--group").size() == 1) return {};
@@ -101,11 +106,11 @@ UseCheck CheckShareGroupsUse(const Arguments& arguments) {
     return Misuse("Option [describe] takes one of these options: [all-groups], [group]");
   KRONIKA_TRY(CheckViews(arguments));
   if (arguments.Has("--delete")) {
-    if (!one && !all) return Misuse("Option [delete] takes the options [group] or [all-groups]");
+    if (!one && !all) return Misuse("Option [delete] takes the options [group] or [all-groups].");
     if (one && all)
       return Misuse("Option [delete] takes either [group] or [all-groups], not both.");
-    if (arguments.Has("--topic"))
-      return Misuse("Option [delete] does not take the option: [topic]");
+    if (arguments.Has("--topic") || arguments.Has("--all-topics"))
+      return Misuse("Option [delete] does not take the options [topic] or [all-topics].");
   }
   if (arguments.Has("--reset-offsets")) KRONIKA_TRY(CheckShareResetUse(arguments));
   KRONIKA_TRY(CheckScope(arguments));
@@ -160,6 +165,10 @@ Tool ShareGroupsTool() {
           {.name = "--to-earliest", .help = "Reset to the start of the log"},
           {.name = "--to-latest", .help = "Reset to the end of the log"},
           {.name = "--to-datetime", .value = "time", .help = "Reset to YYYY-MM-DDThh:mm:ss.sss"},
+          {.name = "--to-current", .help = "Reset to the current start offset"},
+          {.name = "--to-offset", .value = "offset", .help = "Reset to this offset"},
+          {.name = "--from-file", .value = "file", .help = "Reset to what --export printed"},
+          {.name = "--export", .help = "Print the new offsets as CSV"},
           {.name = "--timeout", .value = "ms", .help = "Request timeout"},
       }),
       .run = &RunShareGroups};

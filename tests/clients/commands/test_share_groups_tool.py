@@ -49,12 +49,17 @@ class ShareScenes:
 
     @staticmethod
     def without_members(scene):
+        plan = scene.test.folder / "plan.csv"
+        plan.write_text("work,0,2\nwork,2,1\n")
         for words in ("--list",
                       "--reset-offsets --group jobs --topic work --to-latest --dry-run",
                       "--describe --group jobs",
                       "--reset-offsets --group jobs --topic work --topic aside --to-latest --execute",
                       "--reset-offsets --group jobs --all-topics --to-datetime 2020-01-01T00:00:00.000 --execute",
                       "--reset-offsets --group jobs --topic work:1 --to-datetime 2099-01-01T00:00:00.000 --execute",
+                      "--reset-offsets --group jobs --topic work:0 --to-offset 1 --dry-run --export",
+                      "--reset-offsets --group jobs --topic work:1 --to-current --dry-run",
+                      f"--reset-offsets --group jobs --from-file {plan} --dry-run",
                       "--reset-offsets --group other --topic aside --to-earliest --execute",
                       "--reset-offsets --group jobs --topic nowhere --to-earliest --execute",
                       "--reset-offsets --group jobs --topic work:7 --to-earliest --execute",

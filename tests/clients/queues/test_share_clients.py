@@ -75,7 +75,7 @@ class StockClients(QueueTest):
         wait_for(lambda: self.each(work) and not any(queue.progress(partition)[1] for partition in partitions), SECONDS, "no lag", 0)
         self.assertEqual({value: [*range(1, len(FATES[value.split()[0]]) + 1)] for value in written}, counts)
         told, = queue.ask_coordinator("ShareGroupDescribe", group_ids=[queue.name])["groups"]
-        self.assertEqual([True] * 4, [bool(member["assignment"]["topic_partitions"]) for member in told["members"]])
+        self.assertEqual([True] * len(CALLERS), [bool(member["assignment"]["topic_partitions"]) for member in told["members"]])
 
     def test_the_record_limit_cuts_a_batch(self):
         def sizes(_, client):
