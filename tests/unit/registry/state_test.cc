@@ -122,7 +122,7 @@ TEST_F(RegistryState, AdoptionListsWhatCannotBeServed) {
   Ask("POST", "/kronika/adoption");
   EXPECT_EQ(outcome.effect, Outcome::Effect::kNone);
   EXPECT_EQ(Member("adopted"), "false");
-  EXPECT_EQ(Member("problemCount"), "3");
+  EXPECT_EQ(Member("problemCount"), "2") << "a context is no problem";
   Get("/kronika/adoption?force=true");
   EXPECT_EQ(outcome.effect, Outcome::Effect::kNone);
   Ask("POST", "/kronika/adoption?force=true");
