@@ -401,6 +401,7 @@ TEST(StagedInstalls, ALaterOneThatIsNotRecordedTakesNoPlace) {
                                        [&](Status status) { adopted = !!status; });
   world.RunFor(milliseconds(500));
   ASSERT_TRUE(adopted);
+  world.EndSinks();
   bool staged = false;
   world.Stage(later, [&](const std::string&) { staged = true; });
   world.RunFor(milliseconds(500));

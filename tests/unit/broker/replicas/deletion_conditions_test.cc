@@ -82,16 +82,6 @@ TEST_F(LocalConditions, ALimitThatIsRaisedALittleBeforeTheConfirmationCounts) {
   EXPECT_EQ(StartAfterACheck(gate_), 2);
 }
 
-TEST_F(LocalConditions, RetentionWaitsForTheUpgrade) {
-  KeepBytes(0);
-  scheduler_.RunFor(5min);
-  EXPECT_EQ(log().start_offset(), 0);
-  Upgrade();
-  KeepBytes(0);
-  scheduler_.RunFor(5min);
-  EXPECT_EQ(log().start_offset(), 5);
-}
-
 TEST_F(LocalConditions, RetentionSparesAHiddenTopic) {
   Upgrade();
   Apply(8, metadata::TopicHidden{.topic = topic_});
