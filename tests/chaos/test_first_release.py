@@ -112,7 +112,7 @@ class Migration(FirstRelease):
     def stored(data):
         """The files of partitions, and the journal's records but for the marks that each start adds."""
         files = {path: hashlib.sha256(path.read_bytes()).digest() for path in (data / "topics").rglob("*") if path.is_file()}
-        return files, re.findall(r"(?m)^ +(?!opened|seal).*", run([BINARY, "dump", "journal", data / "journal"]).stdout)
+        return files, re.findall(r"(?m)^    (?!opened|seal).*", run([BINARY, "dump", "journal", data / "journal"]).stdout)
 
     def meet_older_broker(self, hello, seconds):
         """Dials as that broker does, until this one has waited for so long."""
