@@ -101,7 +101,7 @@ class PeerTls(unittest.TestCase):
             return bytes([number << 3 | 2]) + wire.uvarint(len(content)) + content if content else b""
         directory = base64.urlsafe_b64decode(re.search(rf"(?m)^voter {node} \S+ (\S+)", self.founding)[1] + "==")
         fields = bytes([1 << 3, 2]) + text(2, (cluster or self.cluster_id).encode()) + bytes([3 << 3, node]) + text(4, directory)
-        fields += bytes([5 << 3, 1, 6 << 3, 1]) + text(8, refusal.encode())
+        fields += bytes([5 << 3, 1, 6 << 3, 1]) + text(8, refusal.encode()) + wire.uvarint(31 << 3) + b"\1"
         return PREFACE + wire.blob(fields + bytes([10 << 3 | 5]) + struct.pack("<I", wire.crc32c(fields)))
 
     def call(self, source="127.0.0.1"):

@@ -118,7 +118,7 @@ class DoorsTest(SecuredTest):
         if os.geteuid() != 0:
             self.skipTest("only root can connect as another user")
         fields = bytes([1 << 3, 2, 3 << 3, 9, 4 << 3 | 2, 16]) + bytes(16)  # the hello of a broker 9, in proto/raft.proto
-        fields += bytes([0xf8, 1, 1])  # loops: 1
+        fields += wire.uvarint(31 << 3) + b"\1"  # loops: 1
         hello = b"kronika\n" + wire.blob(fields + bytes([10 << 3 | 5]) + struct.pack("<I", wire.crc32c(fields)))
         port = str(self.cluster.port(0) + ports.OFFSETS[1])
         own, other = (run([sys.executable, "-c", script, port], stdin=hello.hex()).stdout.strip()
