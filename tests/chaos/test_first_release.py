@@ -93,17 +93,19 @@ class Migration(FirstRelease):
     def test_a_survivor_waits_for_older_brokers_and_is_recovered(self):
         data = self.founded / "node0" / "data"
         cluster = re.search(r"cluster (\S+)", (data / "identity").read_text())[1]
-        before = self.stored(data)
+        files, records = self.stored(data)
         for has_links in (False, True):
             self.launch(0)
             self.meet_older_broker(older_hello(cluster, has_links), 0 if has_links else SILENCE_SECONDS + 1)
             self.assertTrue(self.refuses_clients())
             self.stop()
-            self.assertEqual(before, self.stored(data))
+            files_now, records_now = self.stored(data)
+            self.assertEqual(files, files_now)
+            self.assertEqual(set(), records_now - records)  # a start may reuse a file that a checkpoint has freed
 
         self.start(until="waiting for quorum to migrate the cluster from metadata version 1 to 17", only=(0,))
         self.assertTrue(self.refuses_clients())
-        run([BINARY, "cluster", "recover", "--admin", f"127.0.0.1:{self.port + 552}"], stdin="recover\n")
+        run([BINARY, "cluster", "recover", "--admin", f"127.0.0.1:{self.port + 552}"], stdin="give up 2,3\n")
         wait_for(lambda: self.ready(0), 30, "the broker is ready")
         self.assertEqual(17, self.metadata_version(0))
         self.assert_all_there()
@@ -112,7 +114,7 @@ class Migration(FirstRelease):
     def stored(data):
         """The files of partitions, and the journal's records but for the marks that each start adds."""
         files = {path: hashlib.sha256(path.read_bytes()).digest() for path in (data / "topics").rglob("*") if path.is_file()}
-        return files, re.findall(r"(?m)^    (?!opened|seal).*", run([BINARY, "dump", "journal", data / "journal"]).stdout)
+        return files, set(re.findall(r"(?m)^    (?!opened|seal).*", run([BINARY, "dump", "journal", data / "journal"]).stdout))
 
     def meet_older_broker(self, hello, seconds):
         """Dials as that broker does, until this one has waited for so long."""
