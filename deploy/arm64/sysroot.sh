@@ -52,7 +52,8 @@ unpack_into() {
   ln -s "$compiler/bin" "$tree/compiler"
   # Programs need the C++ library of their compiler, which is newer than Debian's.
   for name in libstdc++.so.6 libgcc_s.so.1; do
-    cp --remove-destination "$("$compiler"/bin/*-g++ -print-file-name=$name)" "$tree/usr/lib/aarch64-linux-gnu/$name"
+    cp --remove-destination "$("$compiler/bin/aarch64-conda-linux-gnu-g++" -print-file-name=$name)" \
+      "$tree/usr/lib/aarch64-linux-gnu/$name"
   done
   # Snappy's files for CMake have absolute paths, too.
   sed -i "s|\"/usr|\"$sysroot/usr|" "$tree"/usr/lib/*/cmake/Snappy/*.cmake
