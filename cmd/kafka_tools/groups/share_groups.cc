@@ -93,8 +93,8 @@ UseCheck CheckShareResetUse(const Arguments& arguments) {
                      "--to-offset"},
                     "one of these options: [from-file], [to-current], [to-datetime], "
                     "[to-earliest], [to-latest], [to-offset]"));
-  // Kafka's tool would take the topics that are named.
-  KRONIKA_TRY(Exclude(arguments, "--topic", {"--all-topics"}));
+  // Kafka's tool would take the topics that are named, or those of the file.
+  KRONIKA_TRY(Exclude(arguments, "--topic", {"--all-topics", "--from-file"}));
   if (arguments.List("--group").size() == 1) return {};
   return Misuse("Found multiple arguments for option group, but you asked for only one");
 }
@@ -165,7 +165,7 @@ Tool ShareGroupsTool() {
           {.name = "--to-earliest", .help = "Reset to the start of the log"},
           {.name = "--to-latest", .help = "Reset to the end of the log"},
           {.name = "--to-datetime", .value = "time", .help = "Reset to YYYY-MM-DDThh:mm:ss.sss"},
-          {.name = "--to-current", .help = "Reset to the current start offset"},
+          {.name = "--to-current", .help = "Keep the start offset; without one, the end"},
           {.name = "--to-offset", .value = "offset", .help = "Reset to this offset"},
           {.name = "--from-file", .value = "file", .help = "Reset to what --export printed"},
           {.name = "--export", .help = "Print the new offsets as CSV"},
