@@ -84,7 +84,7 @@ class ClusterTest(unittest.TestCase):
         first.write_text(settings + first.read_text())
         self.assertIn("node2/kronika.log", self.cluster("grow", check=False).stderr)
         new = (self.dir / "node2" / "kronika.yaml").read_text()
-        self.assertTrue(new.endswith(f":{self.port + 102}\n{settings}"), new)
+        self.assertTrue(new.endswith(f":{self.port + 102}\n{settings}shards: 0\n"), new)
         pid = self.pid(2)
         self.cluster("stop")
         self.assertFalse(Path(f"/proc/{pid}").exists())
