@@ -6,14 +6,10 @@
 
 #include <algorithm>
 #include <array>
-// Debian's Beast uses std::aligned_storage, and clang warns of that inside its templates.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/beast/http.hpp>
-#pragma GCC diagnostic pop
 #include <cerrno>
 #include <map>
 #include <optional>

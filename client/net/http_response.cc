@@ -2,14 +2,10 @@
 #include "client/net/http_response.h"
 
 #include <algorithm>
-// Debian's Beast uses std::aligned_storage, and clang warns of that inside its templates.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 #include <boost/beast/http/buffer_body.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
-#pragma GCC diagnostic pop
 #include <cctype>
 #include <optional>
 #include <sstream>

@@ -16,6 +16,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   cmake_path(GET libgcc PARENT_PATH gcc_folder)
   add_compile_options(--gcc-install-dir=${gcc_folder})
   add_link_options(--gcc-install-dir=${gcc_folder})
+  # Clang reports the std::aligned_storage in the templates of Debian's Beast and rapidcheck. g++ checks our own code.
+  add_compile_options(-Wno-deprecated-declarations)
 elseif(CMAKE_CROSSCOMPILING)
   kronika_require(GCC ${CMAKE_CXX_COMPILER_VERSION} 15)  # the newest cross compiler on conda-forge
 else()

@@ -10,6 +10,7 @@ from pathlib import Path
 
 INCLUDED = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 GCC_ONLY = re.compile(r"--param|-munroll-")
+CLANG_ONLY = ("-Wno-deprecated-declarations",)  # see deploy/cmake/compiler.cmake
 
 
 def compilations_of(tree):
@@ -27,7 +28,7 @@ def flags_of(command):
     """The flags of a command of g++ for clang: without what is compiled and where to, and without what only g++ takes."""
     words = shlex.split(command)
     begin = next(i for i, word in enumerate(words) if word.endswith("++")) + 1
-    out, rest = [library_flag(words[begin - 1])], iter(words[begin:])
+    out, rest = [library_flag(words[begin - 1])], iter([*words[begin:], *CLANG_ONLY])
     for word in rest:
         if word in ("-o", "-c", "-include"):  # the last one is g++'s precompiled header
             next(rest)
