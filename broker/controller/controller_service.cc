@@ -226,15 +226,10 @@ metadata::Records ControllerService::RemoveHiddenTopics(
   return out;
 }
 
-// Release 0.5.0 would follow, so each broker that answers has to be known to run a later one. One
-// that is down is not asked.
+// Release 0.5.0 would follow the migration, and lose its way back. One that is down is ignored.
 void ControllerService::ProposeMigration() {
   for (const raft::ReplicaStatus& replica : group_->node().status().replicas) {
-    if (!replica.active || replica.id == group_->self()) continue;
-    const auto known = abilities_.find(replica.id.broker);
-    if (known == abilities_.end() ||
-        known->second.metadata_version <= metadata::kOldestServedVersion)
-      return;
+    if (replica.active && environment_.runs_older_release(replica.id.broker)) return;
   }
   const std::string records = metadata::EncodeRecords(metadata::MigrationRecords());
   const auto index = group_->Propose(raft::EntryType::kData, Slice::CopyOf(records));

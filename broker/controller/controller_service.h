@@ -51,6 +51,7 @@ struct ControllerEnvironment {
   std::function<bool(BrokerId)> is_unfit = nullptr;  // none: nobody is
   DeletionGate* gate = nullptr;                      // none: no deleted topic ends by itself
   metadata::LoginMethods logins = {};
+  std::function<bool(BrokerId)> runs_older_release = [](BrokerId) { return false; };
 };
 
 class ControllerService {

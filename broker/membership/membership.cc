@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/rpc/peer_calls.h"
+#include "metadata/image/directory_claim.h"
 #include "metadata/image/migration.h"
 #include "metadata/store/codec.h"
 
@@ -12,19 +13,6 @@ namespace {
 constexpr Duration kMembershipPeriod = std::chrono::milliseconds(250);
 constexpr Duration kMembershipTimeout = std::chrono::seconds(2);
 constexpr auto kLeadersPatience = std::chrono::seconds(10);
-
-// Each peer answers with its abilities, and takes no news from an empty payload.
-void Announce(const ClusterMembership::Environment& environment, Scope& scope,
-              const Slice& payload) {
-  for (const auto& peer : environment.groups.peers().All()) {
-    if (!peer.connected) continue;
-    auto take = [&service = environment.service, id = peer.id](Result<Slice> answer) {
-      if (answer) service.Can(id, DecodeAbilities(answer->bytes()));
-    };
-    rpc::AnnounceLive::Send(environment.groups.calls(), peer.id, payload, kMembershipPeriod,
-                            scope.Guard(take));
-  }
-}
 
 }  // namespace
 
@@ -44,13 +32,8 @@ void ClusterMembership::Start(const metadata::ImagePtr& image) {
 void ClusterMembership::OnTimer() {
   scope_.RunAfterPeriod(kMembershipPeriod, [this] { OnTimer(); });
   if ((!registered_ || lacks_data_dirs_) && !asking_) Register();
-  if (!environment_.service.leads()) {
-    // A leader that is not the controller has the migration before it.
-    const raft::Group* metadata = environment_.groups.Find(kMetadataGroup);
-    if (metadata == nullptr || !metadata->status().serving) return;
-    Announce(environment_, scope_, Slice());
-    return environment_.service.ProposeNextStep();
-  }
+  // A leader that is not the controller has the migration before it.
+  if (!environment_.service.leads()) return environment_.service.ProposeNextStep();
   environment_.service.PursueOwnWish(environment_.groups.options().LevelTicks());
   environment_.service.Heard(environment_.self.broker);
   environment_.service.Can(environment_.self.broker, environment_.abilities);
@@ -62,7 +45,15 @@ void ClusterMembership::OnTimer() {
   environment_.service.ProposeNextStep();
   auto live = environment_.service.Live();
   environment_.leadership.SetLive(live);
-  Announce(environment_, scope_, Slice::CopyOf(EncodePayload(LiveBrokers{Term{}, live})));
+  const Slice payload = Slice::CopyOf(EncodePayload(LiveBrokers{Term{}, live}));
+  for (const auto& peer : environment_.groups.peers().All()) {
+    if (!peer.connected) continue;
+    auto take = [this, id = peer.id](Result<Slice> answer) {
+      if (answer) environment_.service.Can(id, DecodeAbilities(answer->bytes()));
+    };
+    rpc::AnnounceLive::Send(environment_.groups.calls(), peer.id, payload, kMembershipPeriod,
+                            scope_.Guard(take));
+  }
 }
 
 void ClusterMembership::Register() {
@@ -85,9 +76,8 @@ void ClusterMembership::Register() {
 void ClusterMembership::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {
   const auto* self = image->FindBroker(environment_.self.broker);
   // A recovery registers its survivors, also before the migration.
-  const bool shown = self && self->registered && self->directory == environment_.self.directory &&
-                     self->boot_epoch == environment_.self.boot_epoch &&
-                     !metadata::NeedsMigration(*image);
+  const bool shown =
+      metadata::IsRegistered(*image, environment_.self) && !metadata::NeedsMigration(*image);
   if (shown && !registered_) {
     environment_.log.Info("registered as broker {} with boot epoch {}",
                           environment_.self.broker.value, environment_.self.boot_epoch);

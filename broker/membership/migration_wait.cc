@@ -49,8 +49,12 @@ void MigrationWait::OnOlder(BrokerId peer, raft::OlderSign sign) {
 }
 
 void MigrationWait::OnHello(const raft::PeerHello& peer) {
-  if (!done_) return;
-  if (!peer.metadata_version) return OnOlder(peer.broker, raft::OlderSign::kHello);
+  if (!peer.metadata_version) {
+    older_.insert(peer.broker);
+    if (done_) OnOlder(peer.broker, raft::OlderSign::kHello);
+    return;
+  }
+  older_.erase(peer.broker);
   if (*peer.metadata_version >= metadata::kOldestServedVersion) End();
 }
 
@@ -70,9 +74,9 @@ std::string MigrationWait::Reason() const {
   return fmt::format("waiting: an older release runs on broker{} {}, and {}{}",
                      older.size() == 1 ? "" : "s", fmt::join(older, ", "),
                      metadata::kMigrationAdvice,
-                     done_ ? ". Nothing was changed, so this broker's previous release can be "
-                             "started again instead. Do that if the cluster already has version "
-                             "17, until this broker has caught up"
+                     done_ ? ". This broker's logs are unchanged, so its previous release can be "
+                             "started again instead. If /v1/status of the others already shows "
+                             "metadata_version 17, do that until this broker has caught up"
                            : "");
 }
 

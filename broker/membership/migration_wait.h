@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/log.h"
@@ -39,6 +40,8 @@ class MigrationWait {
   // Both are called for peers of this cluster only, also outside the wait.
   void OnOlder(BrokerId peer, raft::OlderSign sign);
   void OnHello(const raft::PeerHello& peer);
+  // By its last hello, however old that is.
+  bool RunsOlderRelease(BrokerId peer) const { return older_.contains(peer); }
 
   // Why this broker does not go on, with the way out; empty if it does. A broker without any
   // metadata has a reason too, while it meets older peers.
@@ -52,8 +55,9 @@ class MigrationWait {
   Log& log_;
   const std::function<metadata::ImagePtr()> image_;
   metadata::ImagePtr logged_;
-  Thunk done_;                         // set while the start waits
-  std::map<BrokerId, Instant> heard_;  // older peers
+  Thunk done_;  // set while the start waits
+  std::set<BrokerId> older_;
+  std::map<BrokerId, Instant> heard_;  // older peers that hold up this broker
   std::string logged_reason_;
   Scope scope_;
 };

@@ -39,10 +39,7 @@ void FollowImage(ReceiptKv& store, const metadata::Image& image) {
 // which could not know the cluster's version. If it stayed, it would get replicas and a vote.
 Status CheckNotJoinedTooEarly(const metadata::BrokerRegistered& self,
                               const metadata::Image& image) {
-  const metadata::Broker* known = image.FindBroker(self.broker);
-  if (!metadata::NeedsMigration(image) || known == nullptr || !known->registered ||
-      known->directory != self.directory || known->boot_epoch != self.boot_epoch)
-    return {};
+  if (!metadata::NeedsMigration(image) || !metadata::IsRegistered(image, self)) return {};
   return Fail(ErrorCode::kUnsupported,
               fmt::format("an older release runs this cluster at metadata version {}, and {}",
                           image.format_version, metadata::kMigrationAdvice));

@@ -145,7 +145,7 @@ void Broker::MakeController() {
       metadata::RecordsOf(config_.identity.access), config_.founding_version,
       [this] { return groups_->AgreedWallMs(); }, config_.topic_defaults, seams_.objects != nullptr,
       [this](BrokerId broker) { return fitness_->Of(broker).any(); }, deletion_guard_.get(),
-      config_.logins});
+      config_.logins, std::bind_front(&MigrationWait::RunsOlderRelease, &migration_wait_)});
   machine_->SetStatusHandler([this](const raft::NodeStatus& status) {
     service_->OnStatus(status);
     if (admin_) admin_->OnNews();

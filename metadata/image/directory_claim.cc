@@ -154,6 +154,12 @@ Status CheckLives(const Broker& known, const DirectoryClaim& claim, bool alive) 
                   claim.broker.value, claim.boot_epoch, known.boot_epoch));
 }
 
+bool IsRegistered(const Image& image, const BrokerRegistered& run) {
+  const Broker* known = image.FindBroker(run.broker);
+  return known != nullptr && known->registered && known->directory == run.directory &&
+         known->boot_epoch == run.boot_epoch;
+}
+
 bool PlacedIn(const Image& image, raft::ReplicaId replica, Uuid directory) {
   const Broker* broker = image.FindBroker(replica.broker);
   if (!broker || !replica.valid()) return false;

@@ -68,6 +68,9 @@ Status CheckClaim(const Broker& known, const DirectoryClaim& claim, bool alive =
 // than all that it remembers: then this image is too old to judge.
 Status CheckLives(const Broker& known, const DirectoryClaim& claim, bool alive = false);
 
+// Whether the image has registered this very run of the broker.
+bool IsRegistered(const Image& image, const BrokerRegistered& run);
+
 // Whether the image means `replica` in this directory. An image that replays what was before the
 // directory became the broker's, or that waits for the replacement's next wish, still names the
 // replica that was lost (SAFETY A4).

@@ -58,6 +58,15 @@ TEST_F(MigrationWaitTest, AMigratedPeerEndsItDespiteAnOlderOne) {
   EXPECT_TRUE(EndsWithin(2 * MigrationWait::kSilence)) << "it ends once";
 }
 
+TEST_F(MigrationWaitTest, TheLastHelloTellsAPeersReleaseAlsoOutsideTheWait) {
+  EXPECT_FALSE(wait_.RunsOlderRelease({2}));
+  wait_.OnHello({.broker = {2}});
+  scheduler_.RunFor(2 * MigrationWait::kSilence);
+  EXPECT_TRUE(wait_.RunsOlderRelease({2}));
+  wait_.OnHello({.broker = {2}, .metadata_version = 16});
+  EXPECT_FALSE(wait_.RunsOlderRelease({2}));
+}
+
 TEST_F(MigrationWaitTest, AnEmptyBrokerGivesTheWayOutUnlessThePeerCanBeJoined) {
   wait_.OnHello({.broker = {2}});
   EXPECT_EQ(wait_.Reason(), "") << "release 0.5.0";
