@@ -9,7 +9,6 @@ namespace kronika::raft {
 
 void GroupHolds::ApplyTo(Group& group) const {
   if (stands_aside_) group.StandAside();
-  if (draws_identities_) group.DrawIdentities();
   group.Hold(SilenceFor(group.id()));
 }
 
@@ -17,12 +16,6 @@ void GroupHolds::StandAside() {
   CheckOnLoop(loop_);
   stands_aside_ = true;
   for (const auto& [id, group] : groups_) group->StandAside();
-}
-
-void GroupHolds::DrawIdentities() {
-  CheckOnLoop(loop_);
-  if (std::exchange(draws_identities_, true)) return;
-  for (const auto& [id, group] : groups_) group->DrawIdentities();
 }
 
 Silence GroupHolds::SilenceFor(GroupId group) const {

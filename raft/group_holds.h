@@ -28,8 +28,6 @@ class GroupHolds {
   bool frozen() const { return frozen_; }
   // For good: no replica leads anything that it does not lead now.
   void StandAside();
-  // For good: terms that begin here from now on get identities.
-  void DrawIdentities();
 
   // The rest is for the manager. `group` is new, and has not started.
   void ApplyTo(Group& group) const;
@@ -45,7 +43,6 @@ class GroupHolds {
   Silence partition_silence_ = Silence::kNone;
   bool frozen_ = false;
   bool stands_aside_ = false;
-  bool draws_identities_ = false;
   bool halted_ = false;
   Scope scope_{loop_};
 };

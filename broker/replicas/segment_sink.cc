@@ -7,15 +7,13 @@
 
 namespace kronika::broker {
 
-SegmentSink::SegmentSink(Loop& loop, wal::Journal& journal, Replicas& replicas,
-                         const Checkpointer& checkpointer, bool awaits_checkpoint)
+SegmentSink::SegmentSink(Loop& loop, wal::Journal& journal, Replicas& replicas)
     : watchdog_(loop), journal_(journal) {
-  journal_.SetPayloadSink([this, &replicas, &checkpointer, awaits_checkpoint](
-                              const wal::PayloadRun& run, Done<wal::RunReferences> done) {
-    if (awaits_checkpoint && checkpointer.counters().completed == 0) return false;
-    ReplicaMachine* replica = replicas.FindMachine(run.group);
-    return replica != nullptr && replica->ahead().Write(run, watchdog_.Watch(std::move(done)));
-  });
+  journal_.SetPayloadSink(
+      [this, &replicas](const wal::PayloadRun& run, Done<wal::RunReferences> done) {
+        ReplicaMachine* replica = replicas.FindMachine(run.group);
+        return replica != nullptr && replica->ahead().Write(run, watchdog_.Watch(std::move(done)));
+      });
 }
 
 }  // namespace kronika::broker

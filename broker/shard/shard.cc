@@ -235,9 +235,7 @@ void Shard::MakeCheckpointer(const Stored& stored) {
                                 config_.segment_descriptors, config_.tail_cache_bytes,
                                 config_.checkpoint_key},
       stored.mark);
-  segment_sink_ =
-      std::make_unique<SegmentSink>(seams_.loop, *journal_, *replicas_, *checkpointer_,
-                                    /*awaits_checkpoint=*/id_ == kMainShard && stored.mark.id == 0);
+  segment_sink_ = std::make_unique<SegmentSink>(seams_.loop, *journal_, *replicas_);
 }
 
 void Shard::Start() {
@@ -252,7 +250,6 @@ void Shard::Start() {
 void Shard::FollowImage() {
   groups_->peers().SetMetadataIndex(image_->applied.value);
   groups_->peers().SetGeneration(image_->generation);
-  groups_->holds().DrawIdentities();
 }
 
 void Shard::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delta) {

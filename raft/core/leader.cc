@@ -13,8 +13,7 @@ Leader::Leader(NodeState& state, TermIdentity identity, bool by_transfer)
   uncommitted_bytes_ = log.BytesOf(log.commit(), log.last());
   if (log.last() > log.start()) append_time_ms_ = log.At(log.last()).append_time_ms;
   replication_.AlignPeers();
-  Slice payload = identity == kNoIdentity ? Slice() : Slice::CopyOf(EncodeTermIdentity(identity));
-  Append(EntryType::kNoOp, std::move(payload), append_time_ms_);
+  Append(EntryType::kNoOp, Slice::CopyOf(EncodeTermIdentity(identity)), append_time_ms_);
   MaybeLeaveJoint();
 }
 

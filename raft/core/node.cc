@@ -105,8 +105,8 @@ void Node::Impl::BecomeFollower(Term next, ReplicaId new_leader) {
 void Node::Impl::BecomeLeader(bool by_transfer) {
   role = Role::kLeader;
   leader = self;
-  leading =
-      std::make_unique<Leader>(*this, draws_identities ? rng.Next() | 1 : kNoIdentity, by_transfer);
+  const TermIdentity identity = rng.Next() | 1;  // never kNoIdentity
+  leading = std::make_unique<Leader>(*this, identity, by_transfer);
 }
 
 void Node::Impl::StepDown() {
@@ -188,10 +188,6 @@ Status Node::TransferLeadership(ReplicaId to) {
 
 void Node::StandAside() {
   impl_->election.StandAside();
-}
-
-void Node::DrawIdentities() {
-  impl_->draws_identities = true;
 }
 
 void Node::StepDown() {

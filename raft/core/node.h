@@ -150,8 +150,6 @@ class Node {
   // From now on this replica does not campaign and takes no leadership that is handed over to it;
   // it goes on to vote and to follow. What it leads it leads on.
   void StandAside();
-  // From now on the terms that this replica leads get identities (term_history.h).
-  void DrawIdentities();
   // A leader stops leading and lets the voter with the longest log campaign at once.
   void StepDown();
   // A leader whose term is not above `floor` stands for election again, in the term after `floor`

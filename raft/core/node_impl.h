@@ -30,7 +30,6 @@ struct Node::Impl final : NodeState, Transitions {
   Follower follower{*this};
   std::unique_ptr<Leader> leading;  // most replicas follow, and save its size
   bool lost_quorum = false;
-  bool draws_identities = false;
   Role reported_role = Role::kFollower;  // in the last Ready, as are the next two
   Term reported_term = hard_state.term;
   ReplicaId reported_leader;

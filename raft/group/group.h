@@ -138,7 +138,6 @@ class Group : public std::enable_shared_from_this<Group> {
   // As Node's. Hands over to the voter of that broker: kInvalidArgument if there is none.
   Status TransferLeadership(BrokerId to);
   void StandAside();
-  void DrawIdentities() { node_.DrawIdentities(); }
   // True once for any number of calls until Process() runs: to be queued for it once.
   bool MarkQueued() { return !std::exchange(queued_, true); }
   void Process();

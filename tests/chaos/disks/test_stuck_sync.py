@@ -62,8 +62,6 @@ class StuckSync(ChaosTest):
 
     def test_others_take_over_when_only_a_segment_hangs(self):
         topic = self.create("segment", 1)
-        self.cluster.stop()  # this makes the first checkpoint, so large batches are written once
-        self.cluster.start()
         self.wait_in_sync(topic)
         load = self.load(topic, 1, settings=("linger.ms=500",), bytes_per_second=1_500_000)
         victim = self.partitions(topic)[0][1] - 1

@@ -126,17 +126,13 @@ TEST_F(Divergence, AnInstallOfAnotherHistoryIsNoticed) {
   EXPECT_EQ(node_.DivergenceFrom(install({{9}, {3}, 0xB3})), Index{9});
 }
 
-TEST_F(Divergence, ALeadersNoOpCarriesItsIdentityOnceItDrawsThem) {
-  for (const bool draws : {false, true}) {
-    Node alone(kSelf, {}, {.start = {.membership = {.voters = {kSelf}}}}, rng_);
-    if (draws) alone.DrawIdentities();
-    alone.Campaign();
-    alone.OnWritten(alone.TakeReady().write.id);
-    const Entry first = alone.TakeReady().write.entries.at(0);
-    EXPECT_EQ(first.payload.size(), draws ? 8U : 0U);
-    EXPECT_EQ(alone.terms().HasIdentities(), draws);
-    EXPECT_EQ(alone.terms().IdentityOf(first.term), StartOfTerm(first).identity);
-  }
+TEST_F(Divergence, ALeadersNoOpCarriesItsIdentity) {
+  Node alone(kSelf, {}, {.start = {.membership = {.voters = {kSelf}}}}, rng_);
+  alone.Campaign();
+  alone.OnWritten(alone.TakeReady().write.id);
+  const Entry first = alone.TakeReady().write.entries.at(0);
+  EXPECT_NE(StartOfTerm(first).identity, kNoIdentity);
+  EXPECT_EQ(alone.terms().IdentityOf(first.term), StartOfTerm(first).identity);
 }
 
 TEST(TermHistory, OnlyTheNewestTermsAreKeptAndOlderOnesProveNothing) {
