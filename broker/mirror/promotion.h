@@ -24,14 +24,12 @@ struct PromotionRequest {
 
   bool is_switch() const { return switch_attempt != 0; }
 
-  // Earlier releases lack the fields from `accept_loss` on, so they are written only if needed.
+  // Release 0.5.0 leaves out trailing fields that have their defaults.
   static void Fields(auto& io, auto& self) {
     io(self.link, self.topics, self.dry_run, self.quiet_ms, self.timeout_ms);
-    constexpr bool kReads = requires { io.left(); };
-    const bool has_more = self.is_switch() || self.follows_deletions;
-    if (kReads ? io.HasMore() : self.accept_loss || has_more) io(self.accept_loss);
-    if (kReads ? io.HasMore() : has_more) io(self.switch_attempt, self.shared_producer_ids_end);
-    if (kReads ? io.HasMore() : self.follows_deletions) io(self.follows_deletions);
+    if (io.HasMore()) io(self.accept_loss);
+    if (io.HasMore()) io(self.switch_attempt, self.shared_producer_ids_end);
+    if (io.HasMore()) io(self.follows_deletions);
     io.IgnoreRest();
   }
 };

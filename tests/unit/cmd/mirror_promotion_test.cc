@@ -326,20 +326,18 @@ TEST_F(SecondSource, TwoProducersWithOneIdInAPartitionNeedConsent) {
   EXPECT_EQ(Promotion().refusals, Lines{});
 }
 
-TEST(MirrorPromotionRequest, ItKeepsItsEarlierLayoutUnlessItAcceptsLoss) {
-  const std::string plain = broker::WritePayload(broker::PromotionRequest{});
-  const std::string accepting = broker::WritePayload(broker::PromotionRequest{.accept_loss = true});
-  EXPECT_EQ(accepting, plain + '\1');
-  EXPECT_FALSE(
-      broker::ReadPayload<broker::PromotionRequest>(AsBytes(plain), "").value().accept_loss);
-  EXPECT_TRUE(
-      broker::ReadPayload<broker::PromotionRequest>(AsBytes(accepting), "").value().accept_loss);
-  const std::string following =
-      broker::WritePayload(broker::PromotionRequest{.follows_deletions = true});
-  for (const std::string& bytes : {accepting, following}) {
-    const auto request = broker::ReadPayload<broker::PromotionRequest>(AsBytes(bytes), "").value();
-    EXPECT_EQ(request.follows_deletions, bytes == following);
-  }
+TEST(MirrorPromotionRequest, FieldsThatThePreviousReleaseLeavesOutHaveTheirDefaults) {
+  const std::string whole = broker::WritePayload(broker::PromotionRequest{
+      .accept_loss = true, .switch_attempt = 7, .follows_deletions = true});
+  const auto read = [&](std::size_t left_out) {
+    const Bytes bytes = AsBytes(whole).first(whole.size() - left_out);
+    const auto request = broker::ReadPayload<broker::PromotionRequest>(bytes, "").value();
+    return std::tuple(request.accept_loss, request.is_switch(), request.follows_deletions);
+  };
+  EXPECT_EQ(read(0), std::tuple(true, true, true));
+  EXPECT_EQ(read(1), std::tuple(true, true, false));
+  EXPECT_EQ(read(17), std::tuple(true, false, false));
+  EXPECT_EQ(read(18), std::tuple(false, false, false));
 }
 
 }  // namespace
