@@ -100,10 +100,8 @@ class Dumps(Tools):
         lines = self.dump("__consumer_offsets", "--offsets-decoder").splitlines()
         of_transactions = [line for line in lines if re.search("isTransactional: true|endTxnMarker|payers", line)]
         of_groups = dict(re.findall(r'(key: .*"groupId".*) (payload: .*)', "\n".join(lines)))
-        # When the last member leaves, Kafka raises the epoch of the assignment at once, and Kronika at the next join.
-        emptied = (r'("left"}} payload: .*"assignmentEpoch":).*', r"\1<epoch>")
         last = [*of_transactions, *map(" ".join, sorted(of_groups.items()))]
-        self.compare("dump_consumer_offsets", "\n".join(last), (*OFFSETS, emptied))
+        self.compare("dump_consumer_offsets", "\n".join(last), OFFSETS)
 
 
 class GroupScenes:

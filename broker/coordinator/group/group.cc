@@ -36,6 +36,11 @@ ConsumerHeartbeatAnswer RefuseStranger(const GroupContext& context, const Classi
   return out;
 }
 
+// The target epoch also rises when the last member leaves.
+bool IsAssignedSince(const StoredConsumerGroup& group, std::int32_t target_epoch) {
+  return group.target_epoch() != target_epoch && !group.members.empty();
+}
+
 StoredGroup StoredOrNew(const GroupMap& map, std::string_view name) {
   const StoredGroup* stored = map.FindGroup(name);
   return stored ? *stored : StoredGroup{};
@@ -222,7 +227,7 @@ void Group::FirstHeartbeat(const ClassicGroup& group, Ticket ticket,
   ReconcilingPtr next = MakeReconciling(std::move(*draft), now);
   const std::int32_t target_epoch = next->stored().target_epoch();
   ConsumerHeartbeatAnswer answer = next->Heartbeat(call);
-  if (next->stored().target_epoch() != target_epoch) ++context_.counters.generations;
+  if (IsAssignedSince(next->stored(), target_epoch)) ++context_.counters.generations;
   if (answer.error != KafkaError::kNone) return queue_.Answer({ticket, std::move(answer)});
   InFlight step{.kind = stored ? InFlight::Kind::kConsumerStep : InFlight::Kind::kUpgrade};
   step.answers.push_back({ticket, std::move(answer)});
@@ -272,7 +277,7 @@ bool Group::Step(GroupTime now) {
   InFlight step{.kind = InFlight::Kind::kConsumerStep};
   // Commits at the front are not passed again, so that a stream of joins cannot hold them up.
   if (asked) step.answers = group->Serve(queue_.waiting());
-  if (group->stored().target_epoch() != target_epoch) ++context_.counters.generations;
+  if (IsAssignedSince(group->stored(), target_epoch)) ++context_.counters.generations;
   EndStep(*group, std::move(step));
   return true;
 }

@@ -99,6 +99,8 @@ void ConsumerDraft::Remove(const std::string& member) {
   Erase(member);
   DropIfUnused(pattern);
   RaiseEpoch();
+  // Nothing is left to assign. Kafka writes no time here either.
+  if (stored_.members.empty()) SealTargets(0);
 }
 
 void ConsumerDraft::Rename(const std::string& member, const std::string& successor) {
