@@ -51,11 +51,13 @@ void ClockWatch::Load() {
       std::clamp<std::int64_t>(in.Int<std::int64_t>(), 0, INT32_MAX));
   if (!in.ok() || format != kClockFormat || last_ms < 0)
     return Pause(environment_.pause, "the last clock time that it saved is unreadable");
-  if (left > Duration()) Pause(left, "its clock was unreliable before the restart");
+  if (left > Duration()) Pause(left, "a pause from before its restart has not ended");
   const std::int64_t gap_ms = reading_ms_ - last_ms;
   if (gap_ms >= -kClockToleranceMs && gap_ms <= kPlausibleDowntimeMs) return;
   Pause(environment_.pause,
-        fmt::format("its clock moved by {} s while it was stopped", gap_ms / 1000));
+        gap_ms > 0
+            ? fmt::format("it was stopped for {} s, or its clock was set ahead", gap_ms / 1000)
+            : fmt::format("its clock went back by {} s while it was stopped", -gap_ms / 1000));
   peer_may_end_pause_ = left == Duration();
 }
 
