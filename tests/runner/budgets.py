@@ -1,17 +1,18 @@
 """CPU budgets of layers, as fractions of what a release build costs on this machine.
 
 With a compiler cache or a built tree the build itself measures nothing. Its cost is therefore always estimated from a sample: one
-of its units, compiled without the cache.
+of its units, compiled without the cache. Two copies run at once, as in the build, since two cores may be the threads of one.
 """
 
 import os
 
-from jobs import ROOT, Job
+from jobs import Job
 
-SAMPLE = ["g++", "-std=c++23", "-O1", f"-I{ROOT}", "-c", "build/release/units/kmsgc_1.cc", "-o", os.devnull]
-SAMPLES_IN_RELEASE = 165
+COMPILE = "g++ -std=c++23 -O1 -I. -c build/release/units/kmsgc_1.cc -o /dev/null"
+SAMPLE = ["sh", "-c", f"{COMPILE} & {COMPILE} && wait $!"]
+SAMPLES_IN_RELEASE = 125  # with GCC 16, a pair takes 10 CPU seconds where the release takes 21 CPU minutes
 # Loads that run for a fixed time get no cheaper on a fast machine, and use more CPU on one with more cores.
-RELEASE_SECONDS_MIN = 720
+RELEASE_SECONDS_MIN = 1200
 CORES_COUNTED = 2
 BUDGETS_UNTIL_FAILURE = 2
 
