@@ -23,6 +23,10 @@ env:
 jobs:
   test:
     runs-on: ubuntu-24.04
+    strategy:
+      fail-fast: false
+      matrix:
+        layers: ["", asan fuzz asan_brokers]
     container:
       image: buildpack-deps:bookworm-scm  # Debian 12 with git
       options: --init --privileged  # Tests mount file systems and create network namespaces.
@@ -42,13 +46,13 @@ jobs:
       - uses: stCarolas/setup-maven@v5
         with:
           maven-version: 3.10.3
-      - run: micromamba run -n tools .ci/run
+      - run: micromamba run -n tools .ci/run ${{ matrix.layers }}
         env:
           KRONIKA_LINT_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: test-results
+          name: test-results-${{ strategy.job-index }}
           path: build/results
 
   release:

@@ -22,6 +22,7 @@ class Layer:
     workers: int = 0  # of each broker whose test says nothing of it; 0: the default
     shards: str = ""  # likewise: counts that are dealt over the brokers in turn, as "4,2,0"; empty: none
     peers: str = ""  # what brokers speak with each other in place of sockets: "grpc" or "grpc+tls"
+    only_by_name: bool = False  # left out of a run of the whole form
 
 
 # These write a journal round and round, which takes minutes without optimisation, and read no damaged bytes.
@@ -45,7 +46,8 @@ QUICK = (
 )
 
 # Tests with real brokers mostly wait, so more of them run than there are cores. Three layers have no CPU budget: the cost of tidy
-# and lint depends on the files that changed, and the fuzzers run for a fixed time.
+# and lint depends on the files that changed, and the fuzzers run for a fixed time. With the build of asan_short, a cold run on two
+# cores would take over an hour.
 SHORT = (
     Layer("clients", "^clients$", targets=CLUSTER, minutes_max=30, cpu_budget=0.9, jobs=7, beside_builds=True),
     Layer("chaos", "^chaos$", targets=CLUSTER, minutes_max=30, cpu_budget=0.5, jobs=7, beside_builds=True),
@@ -56,9 +58,9 @@ SHORT = (
     Layer("script", "^script$", cpu_budget=0.02),
     Layer("property", "^property$", cpu_budget=0.03),
     Layer("sim", "^sim$", targets=SIMULATOR, cpu_budget=0.25),
-    Layer("asan", "^sanitized$", "asan_short", ("sanitized_test",), cpu_budget=0.1, cases=WITHOUT_LAPS),
-    Layer("fuzz", "^fuzz$", "asan_short", ("fuzz_programs",)),
-    Layer("asan_brokers", "^clients$", targets=CLUSTER, tests="^clients_tls$", cpu_budget=0.05, program="asan_short"),
+    Layer("asan", "^sanitized$", "asan_short", ("sanitized_test",), cpu_budget=0.1, cases=WITHOUT_LAPS, only_by_name=True),
+    Layer("fuzz", "^fuzz$", "asan_short", ("fuzz_programs",), only_by_name=True),
+    Layer("asan_brokers", "^clients$", targets=CLUSTER, tests="^clients_tls$", cpu_budget=0.05, program="asan_short", only_by_name=True),
     Layer("chaos_timed", "^timed$", targets=CLUSTER, minutes_max=20, cpu_budget=0.25, jobs=7),
 )
 
@@ -91,8 +93,10 @@ FORMS = {"quick": QUICK, "short": SHORT, "long": LONG}
 
 
 def select(form, names):
-    """Without names, all layers of the form. `chaos` includes `chaos_timed`."""
-    return [layer for layer in FORMS[form] if not names or {layer.name, layer.name.removesuffix("_timed")} & set(names)]
+    """Without names, the form's usual layers. `chaos` includes `chaos_timed`."""
+    if not names:
+        return [layer for layer in FORMS[form] if not layer.only_by_name]
+    return [layer for layer in FORMS[form] if {layer.name, layer.name.removesuffix("_timed")} & set(names)]
 
 
 def needs(layers):

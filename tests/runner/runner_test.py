@@ -90,7 +90,7 @@ class Runs(unittest.TestCase):
         self.outcome = Outcome(0, 600, 1200)
         self.assertEqual(1, main.main("short", "unit"))
         self.assertIn("FAILED unit: used 1200 s of CPU", self.out.getvalue())
-        self.sample = Outcome(0, 80, 80)
+        self.sample = Outcome(0, 40, 80)
         self.assertEqual(0, main.main("short", "unit"))
 
     def test_waiting_costs_no_budget(self):
@@ -115,6 +115,11 @@ class Runs(unittest.TestCase):
             (layer,) = layers.select(form, [name])
             with mock.patch.object(ctest.sanitizers, "environment", return_value={}):
                 self.assertEqual("4,2,0", ctest.environment_of(layer, form, Path())["KRONIKA_TEST_SHARDS"])
+
+    def test_the_short_form_builds_no_sanitizer_unless_asked(self):
+        self.assertEqual({"release", "dev"}, set(layers.needs(layers.select("short", []))))
+        self.assertIn("asan_short", layers.needs(layers.select("short", ["fuzz"])))
+        self.assertLessEqual({"asan", "fuzz"}, set(layers.needs(layers.select("long", []))))
 
     def test_the_long_form_includes_the_analyzer(self):
         self.assertEqual(["-L", "^lint$"], ctest.selection(layers.select("long", ["lint"])[0], "long"))
