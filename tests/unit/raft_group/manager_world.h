@@ -37,7 +37,9 @@ class KeepingMachine final : public StateMachine {
   KeepingMachine(std::vector<std::string>& applied, int& chunks)
       : applied_(applied), chunks_(chunks) {}
   void Checkpoint(CheckpointPoint, Done<KvBatch>) override {}
-  void Apply(const Entry& entry) override { applied_.emplace_back(entry.payload.text()); }
+  void Apply(const Entry& entry) override {
+    applied_.emplace_back(entry.type == EntryType::kNoOp ? "" : entry.payload.text());
+  }
   void OnStatus(const NodeStatus&) override {}
   void OnAdvance(const NodeStatus&) override {}
   void OpenInstallSource(LogStart, Done<std::unique_ptr<InstallSource>>) override {}
