@@ -59,6 +59,17 @@ TEST(Links, AHelloCarriesTheNumberOfShards) {
   EXPECT_FALSE(send(3));
 }
 
+TEST(Links, AHelloCarriesTheFactsOfARefusal) {
+  const auto send = [](const Refusal& refusal) {
+    return DecodeHello(Slice::CopyOf(EncodeHello({}, Lane::kLiveness, refusal))).value().refusal;
+  };
+  Refusal refusal({ErrorCode::kFenced, "why"}, RefusalCode::kRecovered);
+  refusal.generation = {12};
+  refusal.directory.bytes[3] = 7;
+  EXPECT_EQ(send(refusal), refusal);
+  EXPECT_EQ(send({refusal.error, RefusalCode{99}}), Refusal(refusal.error));
+}
+
 TEST(Links, AFrameSaysWhoseJournalItReports) {
   SuperFrame frame;
   frame.journal = Life{5, 15, 100};
