@@ -23,7 +23,7 @@ std::uint64_t ControlGroupMemory(const ControlFileReader& read) {
     const std::string text = read(path);
     out = std::min(out, ParseWhole<std::uint64_t>(text.substr(0, text.find('\n'))).value_or(out));
   };
-  for (const auto& [directory, is_unified] : ListControlGroups(read)) {
+  for (const auto& [directory, is_unified] : ListControlGroups(read, "memory")) {
     lower_to(directory + (is_unified ? "/memory.max" : "/memory.limit_in_bytes"));
     // Above this one the kernel throttles the process instead of killing it.
     if (is_unified) lower_to(directory + "/memory.high");

@@ -18,8 +18,13 @@ std::uint32_t UsableCores() {
 }
 
 std::uint32_t ControlGroupCores(std::uint32_t cores, const ControlFileReader& read) {
-  for (const auto& [directory, is_unified] : ListControlGroups(read)) {
-    if (is_unified) cores = CoresWithin(cores, read(directory + "/cpu.max"));
+  for (const auto& [directory, is_unified] : ListControlGroups(read, "cpu")) {
+    std::string text = read(directory + (is_unified ? "/cpu.max" : "/cpu.cfs_quota_us"));
+    if (!is_unified) {
+      std::ranges::replace(text, '\n', ' ');
+      text += read(directory + "/cpu.cfs_period_us");
+    }
+    cores = CoresWithin(cores, text);
   }
   return cores;
 }

@@ -11,7 +11,7 @@ namespace kronika::cmd {
 
 // Of this process: those of its affinity, and no more than its container's or unit's quota.
 std::uint32_t UsableCores();
-// No more than the lowest quota of the process's control group and its ancestors, in version 2.
+// No more than the lowest quota of the process's control group and its ancestors.
 std::uint32_t ControlGroupCores(std::uint32_t cores, const ControlFileReader& read);
 // `cpu_max` is the text of a control group's file of that name: "QUOTA PERIOD" or "max PERIOD".
 std::uint32_t CoresWithin(std::uint32_t cores, std::string_view cpu_max);

@@ -66,6 +66,14 @@ TEST(ControlGroups, TheLowestCpuQuotaCounts) {
   EXPECT_EQ(cores("0::/a/b\n"), 4U);
   EXPECT_EQ(cores("0::/\n"), 6U);
   EXPECT_EQ(cores("4:memory:/a\n"), 64U);
+
+  for (const std::string group : {"/sys/fs/cgroup/cpu", "/sys/fs/cgroup/cpu/a"}) {
+    files[group + "/cpu.cfs_period_us"] = "50000\n";
+    files[group + "/cpu.cfs_quota_us"] = group.ends_with('a') ? "150000\n" : "-1\n";
+  }
+  EXPECT_EQ(cores("3:cpu,cpuacct:/a\n0::/\n"), 3U);
+  EXPECT_EQ(cores("3:cpuacct,cpu:/a/b\n"), 3U);
+  EXPECT_EQ(cores("3:cpu:/\n2:cpuset:/a\n"), 64U);
 }
 
 }  // namespace
