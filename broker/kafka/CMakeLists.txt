@@ -1,6 +1,6 @@
 # The Kafka protocol. The unit `requests` has the handlers that producers and consumers call all the time.
 kronika_sources(kronika_broker UNIT requests
-  request/lookup.cc request/shard/refused_batches.cc quota/client_quotas.cc quota/mutation_quota.cc quota/throttle.cc)
+  request/lookup.cc request/refusal_table.cc request/shard/refused_batches.cc quota/client_quotas.cc quota/mutation_quota.cc quota/throttle.cc)
 kronika_sources(kronika_broker UNIT requests clients/client_activity.cc clients/stalled_offsets.cc)
 kronika_sources(kronika_broker UNIT admin_requests
   clients/client_telemetry.cc clients/instance_table.cc clients/pushed_metrics.cc clients/subscription_matcher.cc api/71_telemetry.cc

@@ -126,7 +126,7 @@ class Dispatcher final : public net::RequestSink {
   const std::unique_ptr<const Services> of_main_loop_;  // null on a network loop
   ClientQuotas quotas_{*services_.loop, *services_.metadata, services_.quota_budgets};
   const std::shared_ptr<net::FetchMemory> fetch_memory_ =
-      std::make_shared<net::FetchMemory>(*services_.loop, services_.fetch_memory_bytes);
+      std::make_shared<net::FetchMemory>(*services_.loop, services_.fetch_memory);
   ConnectionStates connections_;
   std::set<std::tuple<std::string, std::int16_t, std::int16_t>> refusals_logged_;
   Rarely malformed_told_;

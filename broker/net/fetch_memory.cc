@@ -21,15 +21,13 @@ std::size_t BlockBytesOf(const Slices& slices) {
 
 }  // namespace
 
-FetchMemory::FetchMemory(Loop& loop, std::size_t bytes_max) : loop_(loop) {
-  for (Pool& pool : pools_) pool.bytes_max = bytes_max / 4;
-  pools_[std::to_underlying(ReaderPace::kQuick)].bytes_max = bytes_max / 2;
-}
+FetchMemory::FetchMemory(Loop& loop, const FetchBudget& budget)
+    : loop_(loop), pools_{Pool(budget.quick), Pool(budget.slow), Pool(budget.fresh)} {}
 
 FetchMemoryStats FetchMemory::stats() const {
   FetchMemoryStats out{.closed = closed_};
   for (const Pool& pool : pools_) {
-    out.bytes += pool.bytes;
+    out.bytes += pool.bytes.held();
     out.waiting += pool.waiting.size();
   }
   return out;
@@ -55,9 +53,23 @@ void FetchMemory::Serve(Pool& pool) {
     resume();
   }
   if (pool.waiting.empty() || std::exchange(pool.timer_is_set, true)) return;
-  loop_.RunAfter(kStallCheckInterval, [self = shared_from_this(), &pool] {
+  pool.bytes.NoteWait(loop_.Now() + kStallCheckInterval);
+  const Duration pause = pool.bytes.is_shared() ? LoopBytes::kRetryPause : kStallCheckInterval;
+  loop_.RunAfter(pause, [self = shared_from_this(), &pool] {
     pool.timer_is_set = false;
     self->Serve(pool);
+  });
+}
+
+void FetchMemory::WatchWhileBorrowed(Pool& pool) {
+  if (!pool.bytes.is_shared() || pool.bytes.borrowed() == 0) return;
+  if (std::exchange(pool.is_watched, true)) return;
+  loop_.RunAfter(kStallCheckInterval, [self = shared_from_this(), &pool] {
+    pool.is_watched = false;
+    while (pool.bytes.IsAwaited(self->loop_.Now()) && self->CloseStalled(pool)) {
+      if (!pool.is_full()) break;
+    }
+    self->WatchWhileBorrowed(pool);
   });
 }
 
@@ -84,8 +96,9 @@ void FetchLease::Restart() {
 }
 
 std::size_t FetchLease::AnswerBytesMax() const {
-  if (pool_.is_full()) return 0;
-  return std::max<std::size_t>((pool_.bytes_max - pool_.bytes + charge_) / 4, 1);
+  const std::size_t limit = pool_.bytes.Limit();
+  if (pool_.bytes.held() >= limit) return 0;
+  return std::max<std::size_t>((limit - pool_.bytes.held() + charge_) / 4, 1);
 }
 
 void FetchLease::Reserve(std::size_t bytes) {
@@ -93,11 +106,16 @@ void FetchLease::Reserve(std::size_t bytes) {
 }
 
 void FetchLease::Hold(Slices& records) {
-  const std::size_t others = pool_.bytes - charge_;
-  if (others + held_ + BlockBytesOf(records) > pool_.bytes_max / 4) {
+  const std::size_t others = pool_.Used() - charge_;
+  if (others + held_ + BlockBytesOf(records) > pool_.bytes.bytes_max() / 4) {
     for (Slice& slice : records) slice = Detached(std::move(slice));
   }
   held_ += BlockBytesOf(records);
+  SetCharge(held_);
+}
+
+void FetchLease::Drop(Slices& records) {
+  held_ -= BlockBytesOf(std::exchange(records, {}));
   SetCharge(held_);
 }
 
@@ -142,7 +160,9 @@ void FetchLease::Release() {
 }
 
 void FetchLease::SetCharge(std::size_t bytes) {
-  pool_.bytes = pool_.bytes - std::exchange(charge_, bytes) + bytes;
+  const std::size_t before = std::exchange(charge_, bytes);
+  pool_.bytes.Set(pool_.bytes.held() - before + bytes);
+  if (bytes > before) memory_->WatchWhileBorrowed(pool_);
   if (!pool_.is_full()) memory_->ScheduleServe(pool_);
 }
 

@@ -4,13 +4,13 @@
 // It has three pools. A connection uses the one that fits its last answer with records: quick (sent
 // within a second), slow, or new (it had none). A lease is what one request holds.
 //
-// One loop. Invariants:
+// Each loop that serves clients has one, and they share the pools' bytes. Invariants:
 // 1. No pool uses another's bytes, so slow and new readers cannot keep out the quick ones.
 // 2. A fetch gets a quarter of what the others leave of its pool, or one batch.
 // 3. Nothing is read into a full pool. Fetches wait, and a connection keeps its rank until it gets
 //    records, however many of its fetches time out.
 // 4. While a fetch waits, connections of its pool whose answers have not moved for kStallMax are
-//    closed, no more than it takes.
+//    closed, no more than it takes. Those of another loop are, if that has borrowed bytes.
 #pragma once
 
 #include <array>
@@ -24,6 +24,7 @@
 #include <string>
 
 #include "base/buffer.h"
+#include "base/limits/shared_bytes.h"
 #include "base/loop.h"
 
 namespace kronika::broker::net {
@@ -45,12 +46,22 @@ struct FetchMemoryStats {
   std::uint64_t closed = 0;
 };
 
+// Any thread; copies refer to the same bytes.
+struct FetchBudget {
+  explicit FetchBudget(std::size_t bytes_max, std::size_t loops = 1)
+      : quick(bytes_max / 2, loops), slow(bytes_max / 4, loops), fresh(bytes_max / 4, loops) {}
+
+  SharedBytes quick;
+  SharedBytes slow;
+  SharedBytes fresh;
+};
+
 class FetchMemory : public std::enable_shared_from_this<FetchMemory> {
  public:
   static constexpr Duration kStallMax = std::chrono::seconds(10);
 
   // Made by make_shared. Leases that neither wait nor are used may outlive `loop`.
-  FetchMemory(Loop& loop, std::size_t bytes_max);
+  FetchMemory(Loop& loop, const FetchBudget& budget);
 
   FetchMemoryStats stats() const;
 
@@ -59,18 +70,22 @@ class FetchMemory : public std::enable_shared_from_this<FetchMemory> {
   using Waiting = std::multimap<std::uint64_t, FetchLease*>;  // by rank
   using Sending = std::list<FetchLease*>;                     // the longest without progress first
   struct Pool {
-    bool is_full() const { return bytes >= bytes_max; }
+    explicit Pool(const SharedBytes& budget) : bytes(budget) {}
+    bool is_full() const { return bytes.held() >= bytes.Limit(); }
+    // With what other loops have borrowed.
+    std::size_t Used() const { return bytes.held() + bytes.BorrowedByOthers(); }
 
-    std::size_t bytes_max = 0;
-    std::size_t bytes = 0;
+    LoopBytes bytes;
     Waiting waiting;
     Sending sending;
     bool serve_is_posted = false;
     bool timer_is_set = false;
+    bool is_watched = false;
   };
 
   void ScheduleServe(Pool& pool);
   void Serve(Pool& pool);
+  void WatchWhileBorrowed(Pool& pool);
   bool CloseStalled(Pool& pool);
 
   Loop& loop_;
@@ -91,12 +106,14 @@ class FetchLease {
   // How large the whole answer may be now. 0: not even a first batch may be read.
   std::size_t AnswerBytesMax() const;
   // Whether the fetch may keep its records while it waits for more.
-  bool may_linger() const { return pool_.bytes <= pool_.bytes_max / 2; }
+  bool may_linger() const { return pool_.Used() <= pool_.bytes.bytes_max() / 2; }
   // Charges a read of up to `bytes` until Hold() takes its result.
   void Reserve(std::size_t bytes);
   // Charges the whole blocks of `records`. Unless memory is plentiful, it first replaces small
   // slices of large blocks by copies.
   void Hold(Slices& records);
+  // Frees records that Hold() has charged.
+  void Drop(Slices& records);
   // `resume` runs once the pool has room, never inside the call. It should read at once.
   void Wait(Thunk resume);
   void StopWaiting();

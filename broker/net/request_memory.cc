@@ -17,11 +17,11 @@ namespace {
 constexpr int kLooks = 10;
 constexpr std::size_t kSilentShare = 16;
 constexpr std::size_t kReserveSharesOfALoopMin = 4;
-constexpr Duration kExcessRetryPause = std::chrono::milliseconds(10);
 }  // namespace
 
-void RequestMemory::DivideAmong(std::size_t loops, std::weak_ptr<SharedLimit> excess) {
-  options_.bytes_max /= loops;
+void RequestMemory::ShareAmong(std::size_t loops, const SharedBytes& budget,
+                               std::weak_ptr<SharedLimit> excess) {
+  charged_.emplace(budget);
   options_.reserve_bytes /= loops;
   reserve_share_bytes_ =
       std::min(reserve_share_bytes_, options_.reserve_bytes / kReserveSharesOfALoopMin);
@@ -29,18 +29,30 @@ void RequestMemory::DivideAmong(std::size_t loops, std::weak_ptr<SharedLimit> ex
 }
 
 RequestMemoryStats RequestMemory::stats() const {
-  return {.charged = charged_ + reserve_used_,
+  return {.charged = charged_->held() + reserve_used_,
           .waiting = waiting_.size(),
           .waits = waits_,
           .closed = closed_};
 }
 
 bool RequestMemory::Fits(const RequestAccount& account, std::size_t room) const {
-  return charged_ - account.charged_ + account.ChargeWith(room) <= options_.bytes_max;
+  return charged_->held() - account.charged_ + account.ChargeWith(room) <= charged_->Limit();
+}
+
+bool RequestMemory::IsAwaitedElsewhere() const {
+  const auto excess = excess_.lock();
+  return charged_->IsAwaited(loop_->Now()) ||
+         (excess && excess->own().jobs > 0 && excess->OthersWait());
+}
+
+// It lasts until each of them has looked once.
+void RequestMemory::TellOtherLoops() {
+  charged_->NoteWait(loop_->Now() + (options_.silence_max / kLooks));
 }
 
 void RequestMemory::Wait(RequestAccount& account) {
   waiting_.splice(waiting_.end(), others_, account.place_);
+  TellOtherLoops();
   Serve();
   if (account.wanted_ > 0) ++waits_;
   if (Pressed()) Arm();
@@ -48,29 +60,37 @@ void RequestMemory::Wait(RequestAccount& account) {
 
 // Gives room to those who wait, in their order.
 void RequestMemory::Serve() {
-  if (charged_ <= options_.bytes_max) exceeding_ = nullptr;
+  if (!IsExceeded()) exceeding_ = nullptr;
   ReturnExcess();
   while (!waiting_.empty()) {
     RequestAccount& next = *waiting_.front();
     if (!Fits(next, next.wanted_)) {
-      if (exceeding_ != nullptr || charged_ > options_.bytes_max || !TakeExcess()) return;
+      if (exceeding_ != nullptr || IsExceeded() || !TakeExcess()) return ServeAgainSoon();
       exceeding_ = &next;
     }
     next.Give(next.wanted_);
   }
 }
 
+// What another loop frees wakes nobody here.
+void RequestMemory::ServeAgainSoon() {
+  if (!charged_->is_shared() || std::exchange(serves_again_, true)) return;
+  TellOtherLoops();
+  loop_->RunAfter(LoopBytes::kRetryPause, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->serves_again_ = false;
+    self->Serve();
+  });
+}
+
 bool RequestMemory::TakeExcess() {
   const auto excess = excess_.lock();
-  if (!excess || excess->own().jobs > 0 || excess->TryTake({.jobs = 1}, {.jobs = 1})) return true;
-  excess->RetryAfter(kExcessRetryPause, [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->Serve();
-  });
-  return false;
+  return !excess || excess->own().jobs > 0 || excess->TryTake({.jobs = 1}, {.jobs = 1});
 }
 
 void RequestMemory::ReturnExcess() {
-  if (exceeding_ != nullptr || charged_ > options_.bytes_max) return;
+  if (exceeding_ != nullptr || IsExceeded()) return;
   if (const auto excess = excess_.lock(); excess && excess->own().jobs > 0)
     excess->Release({.jobs = 1});
 }
@@ -78,7 +98,8 @@ void RequestMemory::ReturnExcess() {
 void RequestMemory::Recharge(RequestAccount& account) {
   const std::size_t before = account.charged_;
   account.charged_ = account.ChargeWith(0);
-  charged_ = charged_ - before + account.charged_;
+  charged_->Set(charged_->held() - before + account.charged_);
+  if (account.charged_ > before && charged_->borrowed() > 0) Arm();
   if (account.charged_ < before && Pressed()) return Serve();
   if (account.charged_ <= before) ReturnExcess();
 }
@@ -96,17 +117,18 @@ void RequestMemory::Look() {
   armed_ = false;
   // Other connections may have given a part of the reserve back.
   for (RequestAccount* account : Accounts(waiting_)) account->GiveFromReserve(account->wanted_);
+  if (Pressed()) TellOtherLoops();
+  ReturnExcess();
   if (IsDeadlocked() && TakeExcess()) {
     exceeding_ = waiting_.front();
     exceeding_->Give(exceeding_->wanted_);
   }
-  const auto excess = excess_.lock();
-  if (Pressed() || (excess && excess->own().jobs > 0 && excess->OthersWait())) {
+  if (Pressed() || IsAwaitedElsewhere()) {
     Hurry(others_);
     Hurry(waiting_);
   }
   CloseSilent();
-  if (Pressed() || charged_ > options_.bytes_max / 2) Arm();
+  if (Pressed() || charged_->borrowed() > 0 || charged_->held() > options_.bytes_max / 2) Arm();
 }
 
 // What a connection brings from another loop is charged unasked. So parts of requests alone may
@@ -115,7 +137,7 @@ bool RequestMemory::IsDeadlocked() const {
   const auto awaits_answer = [](const RequestAccount* each) {
     return each->holding_.unanswered > 0;
   };
-  return !waiting_.empty() && exceeding_ == nullptr && charged_ > options_.bytes_max &&
+  return !waiting_.empty() && exceeding_ == nullptr && IsExceeded() &&
          std::ranges::none_of(others_, awaits_answer) &&
          std::ranges::none_of(waiting_, awaits_answer);
 }
@@ -135,9 +157,10 @@ void RequestMemory::CloseSilent() {
     if (account->silent_looks_ >= kLooks) silent.push_back(account);
   }
   std::ranges::sort(silent, std::greater{}, &RequestAccount::silent_looks_);
-  bool waited = std::exchange(waits_seen_, waits_) != waits_;
+  bool waited = std::exchange(waits_seen_, waits_) != waits_ || IsAwaitedElsewhere();
   for (RequestAccount* account : silent) {
-    if (!waited && !Pressed()) break;
+    const bool is_tight = charged_->held() + kRoomBytesMax > charged_->Limit();
+    if (!waited && !Pressed() && !(is_tight && IsAwaitedElsewhere())) break;
     waited = false;
     Close(*account);
   }

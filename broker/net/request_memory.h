@@ -24,8 +24,9 @@
 // 6. Beside that budget there is a reserve, of which each principal may hold a sixteenth. A
 //    connection that would have to wait takes its room from there. So one principal's requests
 //    cannot keep out the smaller requests of the others.
-// 7. Network loops divide the budget. Only one of the loops at a time may exceed its part, and a
-//    loop that waits for that counts as others in invariant 5.
+// 7. Network loops share the budget (base/limits/shared_bytes.h), and divide the reserve. The right
+//    to exceed the budget is with one loop at a time. To a loop that has borrowed bytes or has that
+//    right, those who wait in another loop count as others in invariants 4 and 5.
 // Source: the idea of a pool for all sockets, KIP-72.
 #pragma once
 
@@ -33,8 +34,10 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "base/limits/shared_bytes.h"
 #include "base/limits/shared_limit.h"
 #include "base/log.h"
 #include "base/loop.h"
@@ -72,7 +75,7 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
       : loop_(loop), log_(log), options_(options) {}
 
   // Before the first connection. `excess` is this loop's handle to the right of invariant 7.
-  void DivideAmong(std::size_t loops, std::weak_ptr<SharedLimit> excess);
+  void ShareAmong(std::size_t loops, const SharedBytes& budget, std::weak_ptr<SharedLimit> excess);
 
   RequestMemoryStats stats() const;
 
@@ -83,8 +86,12 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
 
   bool Fits(const RequestAccount& account, std::size_t room) const;
   bool Pressed() const { return !waiting_.empty() || exceeding_ != nullptr; }
+  bool IsExceeded() const { return charged_->held() > charged_->Limit(); }
+  bool IsAwaitedElsewhere() const;
+  void TellOtherLoops();
   void Wait(RequestAccount& account);
   void Serve();
+  void ServeAgainSoon();
   bool TakeExcess();
   void ReturnExcess();
   bool IsDeadlocked() const;
@@ -97,19 +104,20 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
 
   Loop* const loop_;
   Log* const log_;
-  RequestMemoryOptions options_;  // this loop's part
+  RequestMemoryOptions options_;  // with this loop's part of the reserve
   const std::size_t configured_bytes_ = options_.bytes_max + options_.reserve_bytes;
   Accounts others_;
   Accounts waiting_;                     // who asked first in front
   RequestAccount* exceeding_ = nullptr;  // the one of invariant 2
   std::weak_ptr<SharedLimit> excess_;
   std::size_t reserve_share_bytes_ = options_.reserve_bytes / kReserveShares;  // of a principal
-  std::size_t charged_ = 0;
+  std::optional<LoopBytes> charged_{SharedBytes(options_.bytes_max)};
   std::size_t reserve_used_ = 0;
   std::uint64_t waits_ = 0;
   std::uint64_t waits_seen_ = 0;  // by the last Look()
   std::uint64_t closed_ = 0;
   bool armed_ = false;
+  bool serves_again_ = false;
 };
 
 // Whose requests are counted: a connection.

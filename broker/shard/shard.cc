@@ -118,7 +118,7 @@ void Shard::MakeParts(const MainParts& main, MainShardHooks hooks) {
   survivor_ = std::make_unique<ShardSurvivor>(
       ShardSurvivor::Environment{scope_, *groups_, *replicas_, storage, main.report_divergence});
   services_ = std::make_unique<ShardServices>(seams_.loop, *main_, *replicas_, main.wait_lists,
-                                              main.confirmer);
+                                              main.confirmer, config_.limits.early_refusals);
 }
 
 void Shard::MakeReplicas(const MainParts& main) {

@@ -54,6 +54,7 @@ class Shards {
   Shard& main_shard() { return *members_.front().shard; }
   WaitLists& wait_lists() { return wait_lists_; }
   NetworkLoops& network() { return network_; }
+  const SharedLimits& limits() const { return limits_; }
   const std::shared_ptr<FolderOwners>& folders() const { return folders_; }
 
   // By shard.

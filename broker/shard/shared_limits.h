@@ -3,6 +3,9 @@
 // Any thread; copies refer to the same limits. The default value is for a broker with one shard.
 #pragma once
 
+#include <memory>
+
+#include "broker/kafka/request/early_refusals.h"
 #include "broker/replicas/replicas.h"
 #include "broker/scrub/shard/scrub_environment.h"
 #include "broker/tiering/tiering.h"
@@ -36,6 +39,7 @@ struct SharedLimits {
   SharedUsage share_windows = {};
   SharedUsage dead_letter_batches = {};
   SharedPace dir_moves = {};
+  std::shared_ptr<EarlyRefusals> early_refusals = std::make_shared<EarlyRefusals>();
 };
 
 }  // namespace kronika::broker

@@ -103,7 +103,6 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
         }
       }
     }
-    PassOnRefusals();
     const AppendRules rules = RulesFor(request);
     for (ShardId shard = 0; shard < shares_.size(); ++shard) {
       if (!shares_[shard].batches.empty()) AskShard(shard, rules);
@@ -146,7 +145,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                          .records = header ? header->record_count : 0,
                          .producer_id = header ? header->producer_id : -1,
                          .first_sequence = header ? header->base_sequence : -1,
-                         .producer_epoch = header ? header->producer_epoch : std::int16_t{-1}};
+                         .producer_epoch = header ? header->producer_epoch : std::int16_t{-1},
+                         .early_refusals = services_.early_refusals->count()};
     KafkaError error = Check(topic, data.index, has_transactional_id);
     ShardId shard = kMainShard;
     if (error == KafkaError::kNone) {
@@ -155,7 +155,9 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
       if (services_.shards[shard].is_silent()) error = KafkaError::kNotLeaderOrFollower;
     }
     if (error != KafkaError::kNone) {
-      if (sent.producer_id >= 0) refusals_.emplace_back(sent, error);
+      // Otherwise the producer's next batch could overtake the retry.
+      if (sent.producer_id >= 0 && !KRONIKA_PLANTED("refusal-not-passed-on"))
+        services_.early_refusals->Note(sent, error);
       return Refuse(place, error);
     }
     if (acks_ == Acks::kLeader || !HasFollowers(*topic, data.index)) has_local_write_ = true;
@@ -182,18 +184,6 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                        .text = "a transactional batch needs a transactional id in its request"};
     }
     if (refusal) out.refusal = std::make_unique<AppendResult>(*std::move(refusal));
-  }
-
-  // A partition that is not known yet may come to lie in any shard. That shard has to know of the
-  // refusal, or the producer's next batch could overtake the retry.
-  void PassOnRefusals() {
-    if (refusals_.empty() || KRONIKA_PLANTED("refusal-not-passed-on")) return;
-    services_.shards.SendAll([refusals = std::move(refusals_)](ShardServices& shard) {
-      for (auto [sent, error] : refusals) {
-        sent.arrival = shard.refused_batches->NextArrival();
-        shard.refused_batches->Note(sent, error);
-      }
-    });
   }
 
   AppendRules RulesFor(const ProduceRequest& request) const {
@@ -314,10 +304,9 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   const Acks acks_;
   Reply<ProduceResponse> reply_;
   ProduceResponse response_;
-  std::vector<Share> shares_;                               // by shard
-  std::size_t share_size_ = 0;                              // if the batches are spread evenly
-  std::vector<std::pair<SentBatch, KafkaError>> refusals_;  // of idempotent batches, made here
-  std::size_t waiting_ = 1;  // for Start(), and for each shard that is asked
+  std::vector<Share> shares_;   // by shard
+  std::size_t share_size_ = 0;  // if the batches are spread evenly
+  std::size_t waiting_ = 1;     // for Start(), and for each shard that is asked
   bool has_local_write_ = false;
   bool failed_ = false;
 };

@@ -10,6 +10,8 @@ namespace {
 
 // Many partitions on a slow disk would else outlast the client's request.timeout.ms.
 constexpr Duration kFetchRoundMax = std::chrono::seconds(5);
+// All shards together read at most so many times what the pool allows the answer.
+constexpr std::size_t kReadExcessFactor = 2;
 
 ReadOutcome ShardIsSilent() {
   return {.read = {.error = KafkaError::kNotLeaderOrFollower}};
@@ -53,25 +55,27 @@ void FetchRound::Run(const std::shared_ptr<Owner>& owner, ReadRules rules) {
   ApplyRoom();
   const auto asked = static_cast<std::size_t>(
       std::ranges::count_if(shares_, [](const Share& share) { return !share.items.empty(); }));
-  const std::size_t even_part = rules_.bytes_max / std::max<std::size_t>(asked, 1);
+  const std::size_t shards = std::max<std::size_t>(asked, 1);
+  const std::size_t even_part = rules_.bytes_max / shards;
+  const std::size_t most = context_.lease->AnswerBytesMax() / shards * kReadExcessFactor;
   unanswered_ = asked;
   is_taking_ = true;
   for (ShardId shard = 0; shard < shares_.size(); ++shard) {
-    if (!shares_[shard].items.empty()) AskShard(owner, shard, even_part);
+    if (!shares_[shard].items.empty()) AskShard(owner, shard, even_part, most);
   }
   TakeOutcomes(owner);
 }
 
-void FetchRound::AskShard(const std::shared_ptr<Owner>& owner, ShardId shard,
-                          std::size_t bytes_max) {
+void FetchRound::AskShard(const std::shared_ptr<Owner>& owner, ShardId shard, std::size_t even_part,
+                          std::size_t most) {
+  std::size_t partition_max = 0;
   std::vector<PartitionRead> reads;
   reads.reserve(shares_[shard].items.size());
-  for (const std::size_t item : shares_[shard].items) {
-    // So that a partition which has all the records is not read in small pieces.
-    bytes_max = std::max(bytes_max, reads.emplace_back(items_[item].read).bytes_max);
-  }
+  for (const std::size_t item : shares_[shard].items)
+    partition_max = std::max(partition_max, reads.emplace_back(items_[item].read).bytes_max);
   ReadRules rules = rules_;
-  rules.bytes_max = std::min(bytes_max, rules_.bytes_max);
+  // More than its even part, so that a partition with all the records is not read in small pieces.
+  rules.bytes_max = std::min(std::max(even_part, std::min(partition_max, most)), rules_.bytes_max);
   rules.first_batch_whole = !lacks_memory_;
   using Outcomes = std::vector<ReadOutcome>;
   services_.shards[shard].Ask<Outcomes>(
@@ -152,6 +156,7 @@ void FetchRound::Take(Owner& owner, const Item& item, ReadOutcome& outcome) {
       (bytes <= item.read.bytes_max && bytes_read_ + bytes <= rules_.bytes_max)) {
     bytes_read_ += bytes;
   } else {
+    context_.lease->Drop(outcome.read.records);
     DropRecords(outcome.read);
   }
   owner.OnRead(item.target, outcome);

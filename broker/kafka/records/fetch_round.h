@@ -6,7 +6,7 @@
 // On the request's loop. Invariants:
 // 1. Records that are in memory cost one question to each shard, however many partitions it has.
 // 2. The records that are taken stay within the limits, except that the first batch is given whole.
-//    The shards share the limit, and what exceeds it all the same is dropped here.
+//    The shards share the limit, and what exceeds it all the same is dropped and uncharged.
 // 3. Records are charged to the fetch's lease when they arrive, and a read of the disk before it
 //    begins (net/fetch_memory.h). Without room only offsets and errors are read.
 // 4. A round that has records, and has taken seconds, reads no more from the disk.
@@ -65,7 +65,8 @@ class FetchRound {
   };
 
   void ApplyRoom();
-  void AskShard(const std::shared_ptr<Owner>& owner, ShardId shard, std::size_t bytes_max);
+  void AskShard(const std::shared_ptr<Owner>& owner, ShardId shard, std::size_t even_part,
+                std::size_t most);
   void OnShardAnswered(Owner& owner, Share& share);
   void TakeOutcomes(const std::shared_ptr<Owner>& owner);
   void ReadAlone(const std::shared_ptr<Owner>& owner, const Item& item, ReadOutcome& outcome);

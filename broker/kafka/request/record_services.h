@@ -15,9 +15,11 @@
 #include "base/not_null.h"
 #include "base/precise_clock.h"
 #include "broker/kafka/quota/quota_budgets.h"
+#include "broker/kafka/request/early_refusals.h"
 #include "broker/model/leadership_view.h"
 #include "broker/model/metadata_view.h"
 #include "broker/model/sharded.h"
+#include "broker/net/fetch_memory.h"
 #include "metadata/configs/broker_configs.h"
 
 namespace kronika::broker {
@@ -40,7 +42,8 @@ struct CommonServices {
   BrokerId broker = kNoBroker;
   NotNull<Log> log;
   metadata::BrokerSettings settings = {};
-  std::size_t fetch_memory_bytes = SIZE_MAX;  // of each loop; see net/fetch_memory.h
+  net::FetchBudget fetch_memory = net::FetchBudget(SIZE_MAX);
+  std::shared_ptr<EarlyRefusals> early_refusals = std::make_shared<EarlyRefusals>();
   std::shared_ptr<FetchSessionTotals> fetch_sessions = std::make_shared<FetchSessionTotals>();
   std::shared_ptr<Locked<QuotaBudgets>> quota_budgets = std::make_shared<Locked<QuotaBudgets>>();
   std::function<Instant()> precise_now = &PreciseNow;  // read only under a request_percentage

@@ -10,36 +10,20 @@
 // 2. Refusals may be noted in any order: a gap waits for a quorum, while other errors do not.
 // 3. A gap uses up only the refusal of a batch that arrived before it. So an attempt that the
 //    client has abandoned takes nothing from a retry that arrived after it.
-// 4. At least the last kKept refusals are known, and at most twice as many.
+// 4. What was refused before it reached the shard counts, too (early_refusals.h).
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <optional>
-#include <tuple>
+#include <memory>
 #include <utility>
 
-#include "base/ids.h"
-#include "broker/model/kafka_error.h"
+#include "broker/kafka/request/early_refusals.h"
 
 namespace kronika::broker {
 
-// What is kept of a batch while its partition has it.
-struct SentBatch {
-  Uuid topic;                  // zero if this broker does not know it
-  std::size_t topic_hash = 0;  // of the name or id in the request
-  std::int32_t partition = 0;
-  std::int32_t records = 0;  // as its header says; true if the partition takes it
-  std::int64_t producer_id = -1;
-  std::int32_t first_sequence = -1;
-  std::int16_t producer_epoch = -1;
-  std::uint64_t arrival = 0;  // from RefusedBatches::NextArrival
-};
-
 class RefusedBatches {
  public:
-  // Five batches in flight to each of 10,000 partitions. Twice as many take 10 MB.
-  static constexpr std::size_t kKept = 50'000;
+  explicit RefusedBatches(std::shared_ptr<EarlyRefusals> early) : early_(std::move(early)) {}
 
   // Numbers the batches in the order in which they reach this shard.
   std::uint64_t NextArrival() { return ++arrivals_; }
@@ -50,19 +34,8 @@ class RefusedBatches {
   bool FollowsRefusal(const SentBatch& batch) const;
 
  private:
-  // Topic hash, partition, producer id, epoch, and the sequence that follows the refused batch.
-  using Key = std::tuple<std::size_t, std::int32_t, std::int64_t, std::int16_t, std::int64_t>;
-  struct Refusal {
-    KafkaError error;
-    std::uint64_t arrival;
-  };
-  static Key KeyAt(const SentBatch& batch, std::int64_t sequence);
-  std::optional<KafkaError> Take(const Key& key, std::uint64_t gap_arrival);
-  void Remember(const Key& key, Refusal refusal);
-
-  // A key is in at most one of the two.
-  std::map<Key, Refusal> newer_;
-  std::map<Key, Refusal> older_;
+  const std::shared_ptr<EarlyRefusals> early_;
+  RefusalTable own_;
   std::uint64_t arrivals_ = 0;
 };
 

@@ -22,12 +22,13 @@ class TransactionConfirmer;
 struct ShardServices {
   // The main loop's.
   ShardServices(Loop& shard_loop, Mailbox& to_main, Partitions& replicas,
-                Remote<WaitLists> wait_lists, Remote<TransactionConfirmer> main_confirmer)
+                Remote<WaitLists> wait_lists, Remote<TransactionConfirmer> main_confirmer,
+                std::shared_ptr<EarlyRefusals> early_refusals)
       : loop(shard_loop),
         confirmer(std::move(main_confirmer)),
         asker(to_main),
         partitions(replicas),
-        refused_batches(std::make_shared<RefusedBatches>()),
+        refused_batches(std::make_shared<RefusedBatches>(std::move(early_refusals))),
         watches(std::move(wait_lists)) {}
   ShardServices(const ShardServices& of_main, Mailbox& to_asker, WaitLists& wait_lists)
       : loop(of_main.loop),

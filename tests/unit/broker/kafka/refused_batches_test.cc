@@ -10,7 +10,7 @@ namespace {
 
 // A leader reports a gap only after a quorum has confirmed it, but other errors at once.
 TEST(RefusedBatches, RejectionsMayComeInAnotherOrderThanTheBatches) {
-  RefusedBatches refused;
+  RefusedBatches refused(std::make_shared<EarlyRefusals>());
   const auto note = [&](std::int32_t sequence, KafkaError error) {
     return refused.Note({.records = 10, .producer_id = 7, .first_sequence = sequence}, error);
   };
@@ -22,7 +22,7 @@ TEST(RefusedBatches, RejectionsMayComeInAnotherOrderThanTheBatches) {
 }
 
 TEST(RefusedBatches, AnAbandonedAttemptLeavesTheRefusalsToItsRetry) {
-  RefusedBatches refused;
+  RefusedBatches refused(std::make_shared<EarlyRefusals>());
   constexpr KafkaError kGap = KafkaError::kOutOfOrderSequenceNumber;
   const auto arrive = [&](std::int32_t sequence) {
     return SentBatch{.records = 1,
@@ -41,8 +41,28 @@ TEST(RefusedBatches, AnAbandonedAttemptLeavesTheRefusalsToItsRetry) {
   EXPECT_EQ(refused.Note(arrive(1), kGap), kGap) << "it came again without its predecessor";
 }
 
+TEST(RefusedBatches, AnyShardKnowsWhatWasRefusedBeforeItReachedOne) {
+  const auto early = std::make_shared<EarlyRefusals>();
+  RefusedBatches shard(early);
+  constexpr KafkaError kGap = KafkaError::kOutOfOrderSequenceNumber;
+  constexpr KafkaError kUnknown = KafkaError::kUnknownTopicOrPartition;
+  const auto handle = [&](std::int32_t sequence) {
+    return SentBatch{.records = 1,
+                     .producer_id = 7,
+                     .first_sequence = sequence,
+                     .early_refusals = early->count()};
+  };
+  const SentBatch abandoned = handle(1);
+  early->Note(handle(0), kUnknown);
+  EXPECT_FALSE(shard.FollowsRefusal(handle(0)));
+  EXPECT_TRUE(shard.FollowsRefusal(handle(1)));
+  EXPECT_EQ(shard.Note(abandoned, kGap), kUnknown);
+  EXPECT_EQ(shard.Note(handle(1), kGap), kUnknown);
+  EXPECT_EQ(shard.Note(handle(1), kGap), kGap) << "it came again without its predecessor";
+}
+
 TEST(RefusedBatches, RemembersAnOutageOfTenThousandPartitionsButNotForEver) {
-  RefusedBatches refused;
+  RefusedBatches refused(std::make_shared<EarlyRefusals>());
   constexpr std::int32_t kPartitions = 10'000;
   const auto note = [&](std::int32_t partition, std::int32_t sequence, KafkaError error) {
     return refused.Note(

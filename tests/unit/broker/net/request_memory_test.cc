@@ -363,47 +363,75 @@ TEST_F(RequestMemoryTest, WhoHoldsWholeRequestsIsToldWhileOthersWait) {
   EXPECT_EQ(honest.sink.hurries, 0);
 }
 
-TEST_F(RequestMemoryTest, OfSeveralLoopsOneAtATimeExceedsItsPart) {
+// `memory` and `second` belong to two loops, of which each has half a MiB for itself.
+class SharedRequestMemoryTest : public RequestMemoryTest {
+ protected:
+  void SetUp() override {
+    const SharedBytes budget(8 * kMiB, 2);
+    memory->ShareAmong(2, budget, first_excess);
+    second->ShareAmong(2, budget, second_excess);
+  }
+  Client& SendToSecond(std::size_t frame_bytes) {
+    Client& client = *clients.emplace_back(std::make_unique<Client>(clients.size(), second));
+    client.Begin(frame_bytes, frame_bytes + 4);
+    SendAll();
+    return client;
+  }
+  void SendFor(seconds time) {
+    for (Duration left = time; left > Duration(); left -= LoopBytes::kRetryPause) {
+      scheduler.RunFor(LoopBytes::kRetryPause);
+      SendAll();
+    }
+  }
+
   const SharedUsage usage = SharedUsage::ForSeveralLoops();
-  const auto first_excess = std::make_shared<SharedLimit>(loop, usage);
-  const auto second_excess = std::make_shared<SharedLimit>(loop, usage);
-  const auto second =
+  const std::shared_ptr<SharedLimit> first_excess = std::make_shared<SharedLimit>(loop, usage);
+  const std::shared_ptr<SharedLimit> second_excess = std::make_shared<SharedLimit>(loop, usage);
+  const std::shared_ptr<RequestMemory> second =
       std::make_shared<RequestMemory>(&loop, &log, RequestMemoryOptions{.bytes_max = 8 * kMiB});
-  memory->DivideAmong(2, first_excess);
-  second->DivideAmong(2, second_excess);
+};
 
-  Client& ahead = AddAndSend(7 * kMiB, 6 * kMiB);
+TEST_F(SharedRequestMemoryTest, ALoopBorrowsWhatTheOtherLeaves) {
+  for (int i = 0; i < 6; ++i) EXPECT_TRUE(AddAndSend(kMiB, kMiB).all_sent());
+  EXPECT_EQ(memory->stats().waits, 0U);
+  EXPECT_EQ(first_excess->Total().jobs, 0U);
+}
+
+TEST_F(SharedRequestMemoryTest, OneLoopAtATimeExceedsTheBudget) {
+  Client& ahead = AddAndSend(12 * kMiB, 11 * kMiB);
   EXPECT_TRUE(ahead.all_sent());
-  Client& behind = *clients.emplace_back(std::make_unique<Client>(1, second));
-  behind.Begin(7 * kMiB, (7 * kMiB) + 4);
-  SendAll();
-  scheduler.RunFor(seconds(1));
-  SendAll();
-  EXPECT_LE(second->stats().charged, 4 * kMiB);
+  const Client& behind = SendToSecond(12 * kMiB);
+  SendFor(seconds(1));
+  EXPECT_LE(second->stats().charged, kMiB / 2);
   EXPECT_EQ(second->stats().waiting, 1U);
+  EXPECT_EQ(SendToSecond(kAllowance / 2).sink.requests.size(), 1U);
 
-  ahead.to_send.resize((7 * kMiB) + 4);
-  SendAll();
+  ahead.to_send.resize((12 * kMiB) + 4);
+  SendFor(seconds(1));
   EXPECT_EQ(ahead.sink.requests.size(), 1U);
-  scheduler.RunFor(std::chrono::milliseconds(20));
-  SendAll();
   EXPECT_EQ(behind.sink.requests.size(), 1U);
   EXPECT_EQ(first_excess->Total().jobs, 0U);
 }
 
-TEST_F(RequestMemoryTest, AParkedRequestIsHurriedForAnotherLoop) {
-  const SharedUsage usage = SharedUsage::ForSeveralLoops();
-  const auto excess = std::make_shared<SharedLimit>(loop, usage);
-  memory->DivideAmong(2, excess);
-  Client& parked = Add();
+TEST_F(SharedRequestMemoryTest, ASilentClientIsClosedOnlyIfAnotherLoopWaits) {
+  const Client& silent = AddAndSend(7 * kMiB, 6 * kMiB);
+  SendFor(seconds(20));
+  EXPECT_FALSE(silent.stream.closed);
+  const Client& first = SendToSecond(4 * kMiB);
+  SendFor(seconds(2));
+  EXPECT_TRUE(silent.stream.closed);
+  EXPECT_EQ(first.sink.requests.size(), 1U);
+}
+
+TEST_F(SharedRequestMemoryTest, AParkedRequestIsHurriedForAnotherLoop) {
+  Client parked(9, memory);
   parked.Begin(17 * kMiB, (17 * kMiB) + 4);  // so large that nothing is read behind it
   while (parked.Send()) {
   }
-  scheduler.RunFor(std::chrono::milliseconds(1900));
+  SendFor(seconds(2));
   EXPECT_EQ(parked.sink.hurries, 0);
-  SharedLimit other_loop(loop, usage);
-  ASSERT_FALSE(other_loop.TryTake({.jobs = 1}, {.jobs = 1}));
-  scheduler.RunFor(std::chrono::milliseconds(200));
+  SendToSecond(kMiB);
+  SendFor(seconds(1));
   EXPECT_EQ(parked.sink.hurries, 1);
 }
 

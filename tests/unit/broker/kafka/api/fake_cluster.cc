@@ -36,7 +36,7 @@ FakeCluster::FakeCluster(const FakeClusterOptions& options)
           options.partitions != nullptr ? *options.partitions : *this, [this] { return image; },
           options.further_shards),
       creator(loop, NullLog(), *this, metadata::BrokerSettings{}),
-      services{{{.broker = BrokerId{1}, .log = &NullLog()},
+      services{{{.broker = BrokerId{1}, .log = &NullLog(), .early_refusals = shards.early_refusals},
                 &loop,
                 this,
                 this,

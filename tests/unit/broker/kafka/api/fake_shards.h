@@ -54,6 +54,7 @@ class FakeShards {
   ShardServices& At(ShardId shard) { return shards_[shard].services; }
 
   TransactionConfirmer* confirmer = nullptr;
+  const std::shared_ptr<EarlyRefusals> early_refusals = std::make_shared<EarlyRefusals>();
 
  private:
   struct One final : Partitions {
@@ -62,9 +63,9 @@ class FakeShards {
           id(own_id),
           all(of_all),
           ends(std::move(own_ends)),
-          services(
-              loop, *ends.second, *this, RemoteTo(*ends.second, owner.wait_lists_),
-              {*ends.second, [&owner]() -> TransactionConfirmer& { return *owner.confirmer; }}) {}
+          services(loop, *ends.second, *this, RemoteTo(*ends.second, owner.wait_lists_),
+                   {*ends.second, [&owner]() -> TransactionConfirmer& { return *owner.confirmer; }},
+                   owner.early_refusals) {}
     Partition* Find(const Uuid& topic, std::int32_t partition) override {
       return map.Of(PartitionId{topic, partition}) == id ? all.Find(topic, partition) : nullptr;
     }

@@ -15,7 +15,7 @@ class FetchMemoryTest : public testing::Test {
   void SetUp() override {
     partition = &cluster.At(cluster.AddTopic("t", 1), 0);
     for (int i = 0; i < 9; ++i) partition->Commit(Slice::CopyOf(std::string(1000, 'x')));
-    cluster.services.fetch_memory_bytes = 32'000;
+    cluster.services.fetch_memory = net::FetchBudget(32'000);
     cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
     request.max_wait_ms = 500;
     request.min_bytes = 1;
@@ -81,6 +81,29 @@ TEST_F(FetchMemoryTest, AStalledReaderIsClosedOnlyForOneThatWaits) {
   Run(1);
   EXPECT_EQ(closed, std::vector<std::uint64_t>{1});
   EXPECT_EQ(Batches(newcomer), 1);
+}
+
+TEST_F(FetchMemoryTest, AStalledReaderOfAnotherLoopIsClosedForOneThatWaits) {
+  cluster.services.fetch_memory = net::FetchBudget(32'000, 2);
+  cluster.dispatcher = std::make_unique<Dispatcher>(cluster.services);
+  const auto reader = std::make_shared<net::FetchReader>();
+  reader->close = [this](const std::string&) { closed.push_back(99); };
+  net::FetchLease stalled(
+      std::make_shared<net::FetchMemory>(*cluster.services.loop, cluster.services.fetch_memory),
+      reader);
+  EXPECT_EQ(stalled.AnswerBytesMax(), 7500U / 4) << "all but this loop's own part";
+  Slices records = {Slice::CopyOf(std::string(7500, 'x'))};
+  stalled.Hold(records);
+  stalled.OnProgress();
+  EXPECT_EQ(Batches(Ask(1)), 1) << "from this loop's own part";
+  Run(20'000);
+  EXPECT_TRUE(closed.empty());
+  request.max_wait_ms = 5000;
+  const auto waiting = Ask(2);
+  EXPECT_EQ(Batches(waiting), -1);
+  Run(1100);
+  EXPECT_EQ(closed, std::vector<std::uint64_t>{99});
+  EXPECT_EQ(Batches(waiting), 1);
 }
 
 TEST_F(FetchMemoryTest, LongListsOfTokensTakeTurns) {

@@ -127,6 +127,15 @@ TEST_F(ShardedRecordsTest, TheLimitOfAFetchHoldsInSum) {
             (std::vector<std::size_t>{100, 100, 100, 0, 0, 0, 0, 0}));
 }
 
+TEST_F(ShardedRecordsTest, RecordsBeyondTheLimitAreNotChargedWhileTheAnswerIsSent) {
+  for (std::int32_t number = 0; number < 8; ++number) Commit(number);
+  FetchRequest request = FetchFrom(8);
+  request.max_bytes = 350;
+  cluster_.Send(request, kVersion);
+  Settle();
+  EXPECT_EQ(cluster_.dispatcher->fetch_memory().bytes, 300U);
+}
+
 TEST_F(ShardedRecordsTest, AnAppendAtAnyMomentOfTheRoundTripWakesTheFetch) {
   for (int step = 0; step <= 20; ++step) {
     FetchRequest request = FetchFrom(4);
