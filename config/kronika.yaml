@@ -544,7 +544,7 @@ data_dir: /var/lib/kronika
 #   # exceed it. At the limit, the broker stops reading requests. It is part of the memory budget
 #   # (memory_budget_bytes), and a small budget lowers the default. For each connection, the size of
 #   # its largest request (4 KiB to 128 KiB) is exempt. With shards, the main event loop and each
-#   # network thread have an equal part of it.
+#   # network thread draw on it together.
 #   queued.max.request.bytes: 268435456
 #   # Maximum bytes per second that are copied between the data directories of this broker. Can be
 #   # changed while the cluster runs.

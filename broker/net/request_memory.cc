@@ -47,7 +47,7 @@ bool RequestMemory::IsAwaitedElsewhere() const {
 
 // It lasts until each of them has looked once.
 void RequestMemory::TellOtherLoops() {
-  charged_->NoteWait(loop_->Now() + (options_.silence_max / kLooks));
+  charged_->NoteWait(loop_->Now() + (2 * options_.silence_max / kLooks));
 }
 
 void RequestMemory::Wait(RequestAccount& account) {
@@ -65,7 +65,8 @@ void RequestMemory::Serve() {
   while (!waiting_.empty()) {
     RequestAccount& next = *waiting_.front();
     if (!Fits(next, next.wanted_)) {
-      if (exceeding_ != nullptr || IsExceeded() || !TakeExcess()) return ServeAgainSoon();
+      if (exceeding_ != nullptr || (HasExcess() && IsExceeded()) || !TakeExcess())
+        return ServeAgainSoon();
       exceeding_ = &next;
     }
     next.Give(next.wanted_);
@@ -84,9 +85,14 @@ void RequestMemory::ServeAgainSoon() {
   });
 }
 
-bool RequestMemory::TakeExcess() {
+bool RequestMemory::HasExcess() const {
   const auto excess = excess_.lock();
-  return !excess || excess->own().jobs > 0 || excess->TryTake({.jobs = 1}, {.jobs = 1});
+  return !excess || excess->own().jobs > 0;
+}
+
+// A refusal puts this loop in line, so that one with a steady backlog cannot keep the right.
+bool RequestMemory::TakeExcess() {
+  return HasExcess() || excess_.lock()->TryTake({.jobs = 1}, {.jobs = 1});
 }
 
 void RequestMemory::ReturnExcess() {
@@ -135,7 +141,7 @@ void RequestMemory::Look() {
 // exceed the budget, and no answer would ever make room.
 bool RequestMemory::IsDeadlocked() const {
   const auto awaits_answer = [](const RequestAccount* each) {
-    return each->holding_.unanswered > 0;
+    return each->holding_.unanswered > each->holding_.allowance;
   };
   return !waiting_.empty() && exceeding_ == nullptr && IsExceeded() &&
          std::ranges::none_of(others_, awaits_answer) &&

@@ -92,6 +92,7 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
   void Wait(RequestAccount& account);
   void Serve();
   void ServeAgainSoon();
+  bool HasExcess() const;
   bool TakeExcess();
   void ReturnExcess();
   bool IsDeadlocked() const;

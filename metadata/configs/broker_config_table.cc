@@ -278,7 +278,7 @@ constexpr ConfigDefinition kBrokerConfigs[] = {
          "request may exceed it. At the limit, the broker stops reading requests. It is part of "
          "the memory budget (memory_budget_bytes), and a small budget lowers the default. For each "
          "connection, the size of its largest request (4 KiB to 128 KiB) is exempt. With shards, "
-         "the main event loop and each network thread have an equal part of it."},
+         "the main event loop and each network thread draw on it together."},
     {.name = "replica.alter.log.dirs.io.max.bytes.per.second",
      .type = ConfigType::kLong,
      .default_value = "9223372036854775807",

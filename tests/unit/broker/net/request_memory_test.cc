@@ -435,6 +435,14 @@ TEST_F(SharedRequestMemoryTest, AParkedRequestIsHurriedForAnotherLoop) {
   EXPECT_EQ(parked.sink.hurries, 1);
 }
 
+TEST_F(SharedRequestMemoryTest, ALoopThatHasBorrowedStandsInLineWhileAnotherExceeds) {
+  RequestAccount parked(second, nullptr);
+  parked.Settle({.unanswered = 2 * kMiB});
+  EXPECT_TRUE(AddAndSend(12 * kMiB, 11 * kMiB).all_sent());
+  EXPECT_FALSE(SendToSecond(kMiB).all_sent());
+  EXPECT_TRUE(first_excess->OthersWait());
+}
+
 TEST_F(RequestMemoryTest, PartsThatCameFromAnotherLoopDoNotBlockTheBudgetForEver) {
   Client& client = Add();
   RequestAccount arrived(memory, nullptr);
