@@ -5,7 +5,7 @@
 // 1. An eighth is divided evenly. No loop can take another's own part, so each can always work.
 // 2. A loop borrows from the rest whatever the others leave.
 // 3. Loops that borrow at the same moment may each exceed the budget by what they take in one step.
-// 4. No loop wakes another: one that waits looks again after kRetryPause. Their clocks have one
+// 4. No loop wakes another: one that waits checks again after kRetryPause. Their clocks have one
 //    origin.
 #pragma once
 

@@ -63,7 +63,8 @@ class Dispatcher final : public net::RequestSink {
   static constexpr std::size_t kRefusalsLoggedMax = 1000;
 
   explicit Dispatcher(const Services& services)
-      : services_(services), of_main_loop_(std::make_unique<const Services>(services)) {}
+      : services_(static_cast<const RecordServices&>(services)),
+        of_main_loop_(std::make_unique<const Services>(services)) {}
   // Of a network loop. It refuses all but Produce and Fetch.
   explicit Dispatcher(RecordServices services) : services_(std::move(services)) {}
 

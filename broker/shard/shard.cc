@@ -117,8 +117,9 @@ void Shard::MakeParts(const MainParts& main, MainShardHooks hooks) {
                              seams_.log};
   survivor_ = std::make_unique<ShardSurvivor>(
       ShardSurvivor::Environment{scope_, *groups_, *replicas_, storage, main.report_divergence});
-  services_ = std::make_unique<ShardServices>(seams_.loop, *main_, *replicas_, main.wait_lists,
-                                              main.confirmer, config_.limits.early_refusals);
+  services_ = std::make_unique<ShardServices>(
+      seams_.loop, *main_, *replicas_,
+      ShardServices::Outside{main.wait_lists, main.confirmer, config_.limits.early_refusals});
 }
 
 void Shard::MakeReplicas(const MainParts& main) {

@@ -99,7 +99,8 @@ MAIN_LOOP_FILES = re.compile(r"broker/replicas/(dirs/|start/start_plan|ballast|c
 FOR_ANY_LOOP = (
     "api/", "model/", "bucket/owner_lease.h", "coordinator/share/share_payloads.h", "disks/folder_access.h", "disks/routed_files.h",
     "disks/salvage.h", "kafka/api/serve.h", "kafka/api/time_limit.h", "kafka/quota/throttle.h", "kafka/request/lookup.h",
-    "kafka/request/record_services.h", "kafka/request/request.h", "kafka/rights/access.h", "kafka/rights/needs.h",
+    "kafka/request/early_refusals.h", "kafka/request/record_services.h", "kafka/request/request.h",
+    "kafka/rights/access.h", "kafka/rights/needs.h",
     "leadership/brokers_view.h", "leadership/leader_choice.h", "mirror/copy_steps.h", "mirror/first_copy_credit.h", "mirror/report.h",
     "mirror/shard_messages.h", "mirror/source.h", "mirror/streams_topics.h", "recovery/next_image.h", "recovery/survey.h",
     "replicas/start/start_plan.h", "rpc/calls.h", "rpc/peer_calls.h", "scrub/messages.h", "scrub/scrub_counters.h")

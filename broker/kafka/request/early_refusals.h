@@ -2,7 +2,7 @@
 // is unknown or its shard is silent.
 //
 // Any thread; a broker has one. An unknown partition may come to lie in any shard, and messages to
-// all of them would pile up without bound. A shard looks here only for a gap or a new producer.
+// all of them would pile up without bound. A shard reads this only for a gap or a new producer.
 #pragma once
 
 #include <atomic>

@@ -1,4 +1,4 @@
-// RefusalTable: the batches that idempotent producers were recently told to send again, each found
+// RefusalTable: the batches that idempotent producers were recently asked to send again, each found
 // by the batch that follows it. shard/refused_batches.h says what for.
 //
 // Pure. At least the last kKept refusals are known, and at most twice as many.

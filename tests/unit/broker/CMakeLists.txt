@@ -15,6 +15,7 @@ kronika_test(unit_broker
   coordinator/group/mirror_groups_test.cc coordinator/group/streams_group_test.cc coordinator/group/task_assignor_test.cc
   coordinator/group/offset_sweeps_test.cc coordinator/group/group_parts_test.cc coordinator/group/share_group_test.cc
   coordinator/group/expiry_conditions_test.cc net/before_login_test.cc net/frame_test.cc net/connection_test.cc net/request_memory_test.cc
+  net/shared_request_memory_test.cc
   net/listener_test.cc net/moved_connections_test.cc net/principals_test.cc
   membership/admitted_copies_test.cc membership/peer_guard_test.cc membership/migration_wait_test.cc
   coordinator/transaction/transitions_test.cc coordinator/transaction/coordinator_test.cc

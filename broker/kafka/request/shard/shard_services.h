@@ -20,16 +20,20 @@ class TransactionConfirmer;
 
 // Each loop that serves clients has one of its own in each shard.
 struct ShardServices {
+  struct Outside {
+    Remote<WaitLists> wait_lists;
+    Remote<TransactionConfirmer> confirmer;
+    std::shared_ptr<EarlyRefusals> early_refusals;
+  };
+
   // The main loop's.
-  ShardServices(Loop& shard_loop, Mailbox& to_main, Partitions& replicas,
-                Remote<WaitLists> wait_lists, Remote<TransactionConfirmer> main_confirmer,
-                std::shared_ptr<EarlyRefusals> early_refusals)
+  ShardServices(Loop& shard_loop, Mailbox& to_main, Partitions& replicas, Outside outside)
       : loop(shard_loop),
-        confirmer(std::move(main_confirmer)),
+        confirmer(std::move(outside.confirmer)),
         asker(to_main),
         partitions(replicas),
-        refused_batches(std::make_shared<RefusedBatches>(std::move(early_refusals))),
-        watches(std::move(wait_lists)) {}
+        refused_batches(std::make_shared<RefusedBatches>(std::move(outside.early_refusals))),
+        watches(std::move(outside.wait_lists)) {}
   ShardServices(const ShardServices& of_main, Mailbox& to_asker, WaitLists& wait_lists)
       : loop(of_main.loop),
         confirmer(of_main.confirmer),

@@ -58,7 +58,7 @@ TEST_F(MigrationWaitTest, AMigratedPeerEndsItDespiteAnOlderOne) {
   EXPECT_TRUE(EndsWithin(2 * MigrationWait::kSilence)) << "it ends once";
 }
 
-TEST_F(MigrationWaitTest, TheLastHelloTellsAPeersReleaseAlsoOutsideTheWait) {
+TEST_F(MigrationWaitTest, TheLastHelloShowsAPeersReleaseAlsoOutsideTheWait) {
   EXPECT_FALSE(wait_.RunsOlderRelease({2}));
   wait_.OnHello({.broker = {2}});
   scheduler_.RunFor(2 * MigrationWait::kSilence);

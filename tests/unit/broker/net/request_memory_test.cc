@@ -7,108 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "base/bytes.h"
-#include "base/fake/sim_loop.h"
-#include "base/rng.h"
-#include "tests/support/cpp/log_lines.h"
-#include "tests/unit/broker/net/connection_fakes.h"
+#include "tests/unit/broker/net/request_memory_fixture.h"
 #include "tests/unit/broker/net/socket_client.h"
 
-namespace kronika::broker::net {
+namespace kronika::broker::net::request_memory_test {
 namespace {
-
-using std::chrono::seconds;
-
-constexpr std::size_t kMiB = 1024 * 1024;
-constexpr std::size_t kAllowance = FrameReader::kBlockBytesMin;  // of who sent nothing whole yet
-
-// A client that has `to_send` for the broker, and its connection.
-class Client {
- public:
-  Client(std::uint64_t id, std::shared_ptr<RequestMemory> memory)
-      : connection_(std::make_shared<Connection>(
-            ConnectionLimits{}, Peer{.id = id, .address = "client:" + std::to_string(id)}, &stream,
-            &sink, std::move(memory))) {
-    connection_->Start();
-  }
-  // One read's worth of it; false: nothing is taken now.
-  bool Send() {
-    if (!stream.receiving) return false;
-    const auto next = std::string_view(to_send).substr(sent, stream.room.size());
-    const std::size_t taken = Feed(*connection_, stream, next);
-    sent += taken;
-    return taken > 0;
-  }
-  // `of_it` bytes, with the size field, of a request of `frame_bytes`.
-  void Begin(std::size_t frame_bytes, std::size_t of_it) {
-    to_send.assign(of_it, 'x');
-    StoreBe(reinterpret_cast<std::byte*>(to_send.data()), static_cast<std::int32_t>(frame_bytes));
-    sent = 0;
-  }
-  void Answer() {
-    sink.Reply(sink.requests.size() - 1, "yes");
-    FinishSend();
-  }
-  void FinishSend() {
-    ASSERT_TRUE(stream.sending);
-    stream.sending = false;
-    connection_->OnSent();
-  }
-  void Lose() {
-    connection_->OnLost();
-    connection_.reset();
-  }
-  bool all_sent() const { return sent == to_send.size(); }
-
-  FakeStream stream;
-  FakeSink sink;
-  std::string to_send;
-  std::size_t sent = 0;
-
- private:
-  std::shared_ptr<Connection> connection_;
-};
-
-class RequestMemoryTest : public testing::Test {
- protected:
-  Client& Add() {
-    clients.push_back(std::make_unique<Client>(clients.size(), memory));
-    return *clients.back();
-  }
-  Client& AddAndSend(std::size_t frame_bytes, std::size_t of_it) {
-    Client& client = Add();
-    client.Begin(frame_bytes, of_it);
-    SendAll();
-    return client;
-  }
-  // Everybody sends in turn, until nothing more is taken; answers what is whole.
-  void SendAll() {
-    for (bool moved = true; moved;) {
-      moved = false;
-      for (auto& client : clients) {
-        moved |= client->Send();
-        charged_max = std::max(charged_max, memory->stats().charged);
-        if (!client->sink.waiting.empty()) client->Answer();
-      }
-    }
-  }
-  std::size_t Arrived() const {
-    std::size_t out = 0;
-    for (const auto& client : clients) {
-      if (!client->stream.closed && client->sink.requests.empty()) out += client->sent;
-    }
-    return out;
-  }
-
-  SeededRng rng{1};
-  SimScheduler scheduler{rng};
-  SimLoop loop{scheduler};
-  LogLines log{LogLevel::kWarn};
-  std::shared_ptr<RequestMemory> memory = std::make_shared<RequestMemory>(
-      &loop, &log, RequestMemoryOptions{.bytes_max = 8 * kMiB, .silence_max = seconds(10)});
-  std::vector<std::unique_ptr<Client>> clients;
-  std::size_t charged_max = 0;
-};
 
 TEST_F(RequestMemoryTest, BegunRequestsHoldTheBudgetAndOneRequestMore) {
   constexpr std::size_t kFrame = 6 * kMiB;
@@ -363,86 +266,6 @@ TEST_F(RequestMemoryTest, WhoHoldsWholeRequestsIsToldWhileOthersWait) {
   EXPECT_EQ(honest.sink.hurries, 0);
 }
 
-// `memory` and `second` belong to two loops, of which each has half a MiB for itself.
-class SharedRequestMemoryTest : public RequestMemoryTest {
- protected:
-  void SetUp() override {
-    const SharedBytes budget(8 * kMiB, 2);
-    memory->ShareAmong(2, budget, first_excess);
-    second->ShareAmong(2, budget, second_excess);
-  }
-  Client& SendToSecond(std::size_t frame_bytes) {
-    Client& client = *clients.emplace_back(std::make_unique<Client>(clients.size(), second));
-    client.Begin(frame_bytes, frame_bytes + 4);
-    SendAll();
-    return client;
-  }
-  void SendFor(seconds time) {
-    for (Duration left = time; left > Duration(); left -= LoopBytes::kRetryPause) {
-      scheduler.RunFor(LoopBytes::kRetryPause);
-      SendAll();
-    }
-  }
-
-  const SharedUsage usage = SharedUsage::ForSeveralLoops();
-  const std::shared_ptr<SharedLimit> first_excess = std::make_shared<SharedLimit>(loop, usage);
-  const std::shared_ptr<SharedLimit> second_excess = std::make_shared<SharedLimit>(loop, usage);
-  const std::shared_ptr<RequestMemory> second =
-      std::make_shared<RequestMemory>(&loop, &log, RequestMemoryOptions{.bytes_max = 8 * kMiB});
-};
-
-TEST_F(SharedRequestMemoryTest, ALoopBorrowsWhatTheOtherLeaves) {
-  for (int i = 0; i < 6; ++i) EXPECT_TRUE(AddAndSend(kMiB, kMiB).all_sent());
-  EXPECT_EQ(memory->stats().waits, 0U);
-  EXPECT_EQ(first_excess->Total().jobs, 0U);
-}
-
-TEST_F(SharedRequestMemoryTest, OneLoopAtATimeExceedsTheBudget) {
-  Client& ahead = AddAndSend(12 * kMiB, 11 * kMiB);
-  EXPECT_TRUE(ahead.all_sent());
-  const Client& behind = SendToSecond(12 * kMiB);
-  SendFor(seconds(1));
-  EXPECT_LE(second->stats().charged, kMiB / 2);
-  EXPECT_EQ(second->stats().waiting, 1U);
-  EXPECT_EQ(SendToSecond(kAllowance / 2).sink.requests.size(), 1U);
-
-  ahead.to_send.resize((12 * kMiB) + 4);
-  SendFor(seconds(1));
-  EXPECT_EQ(ahead.sink.requests.size(), 1U);
-  EXPECT_EQ(behind.sink.requests.size(), 1U);
-  EXPECT_EQ(first_excess->Total().jobs, 0U);
-}
-
-TEST_F(SharedRequestMemoryTest, ASilentClientIsClosedOnlyIfAnotherLoopWaits) {
-  const Client& silent = AddAndSend(7 * kMiB, 6 * kMiB);
-  SendFor(seconds(20));
-  EXPECT_FALSE(silent.stream.closed);
-  const Client& first = SendToSecond(4 * kMiB);
-  SendFor(seconds(2));
-  EXPECT_TRUE(silent.stream.closed);
-  EXPECT_EQ(first.sink.requests.size(), 1U);
-}
-
-TEST_F(SharedRequestMemoryTest, AParkedRequestIsHurriedForAnotherLoop) {
-  Client parked(9, memory);
-  parked.Begin(17 * kMiB, (17 * kMiB) + 4);  // so large that nothing is read behind it
-  while (parked.Send()) {
-  }
-  SendFor(seconds(2));
-  EXPECT_EQ(parked.sink.hurries, 0);
-  SendToSecond(kMiB);
-  SendFor(seconds(1));
-  EXPECT_EQ(parked.sink.hurries, 1);
-}
-
-TEST_F(SharedRequestMemoryTest, ALoopThatHasBorrowedStandsInLineWhileAnotherExceeds) {
-  RequestAccount parked(second, nullptr);
-  parked.Settle({.unanswered = 2 * kMiB});
-  EXPECT_TRUE(AddAndSend(12 * kMiB, 11 * kMiB).all_sent());
-  EXPECT_FALSE(SendToSecond(kMiB).all_sent());
-  EXPECT_TRUE(first_excess->OthersWait());
-}
-
 TEST_F(RequestMemoryTest, PartsThatCameFromAnotherLoopDoNotBlockTheBudgetForEver) {
   Client& client = Add();
   RequestAccount arrived(memory, nullptr);
@@ -456,4 +279,4 @@ TEST_F(RequestMemoryTest, PartsThatCameFromAnotherLoopDoNotBlockTheBudgetForEver
 }
 
 }  // namespace
-}  // namespace kronika::broker::net
+}  // namespace kronika::broker::net::request_memory_test

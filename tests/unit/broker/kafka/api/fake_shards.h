@@ -63,9 +63,11 @@ class FakeShards {
           id(own_id),
           all(of_all),
           ends(std::move(own_ends)),
-          services(loop, *ends.second, *this, RemoteTo(*ends.second, owner.wait_lists_),
-                   {*ends.second, [&owner]() -> TransactionConfirmer& { return *owner.confirmer; }},
-                   owner.early_refusals) {}
+          services(
+              loop, *ends.second, *this,
+              {RemoteTo(*ends.second, owner.wait_lists_),
+               {*ends.second, [&owner]() -> TransactionConfirmer& { return *owner.confirmer; }},
+               owner.early_refusals}) {}
     Partition* Find(const Uuid& topic, std::int32_t partition) override {
       return map.Of(PartitionId{topic, partition}) == id ? all.Find(topic, partition) : nullptr;
     }
