@@ -39,6 +39,9 @@ class ReleasedCopies(unittest.TestCase):
                 cluster.command("restore", *source)
                 self.assertEqual(json.loads((folder / "state.json").read_text()), released_copies.read_state(cluster))
 
+    def test_77366cf(self):
+        self.restore("77366cf")
+
     def test_25f2306(self):
         self.restore("25f2306")
 
