@@ -1,4 +1,4 @@
-// A budget of memory that several loops draw on without a lock.
+// A budget of memory that several loops draw on. Taking and giving back need no lock.
 //
 //   | own | own | own |                 common                 |
 //
@@ -7,6 +7,8 @@
 // 3. Loops that borrow at the same moment may each exceed the budget by what they take in one step.
 // 4. No loop wakes another: one that waits checks again after kRetryPause. Their clocks have one
 //    origin.
+// 5. What a loop has borrowed stops counting for the others while that loop is stalled, as with a
+//    SharedLimit. They may then borrow as much again.
 #pragma once
 
 #include <algorithm>
@@ -14,8 +16,9 @@
 #include <chrono>
 #include <cstddef>
 #include <memory>
-#include <utility>
+#include <vector>
 
+#include "base/locked.h"
 #include "base/loop.h"
 
 namespace kronika {
@@ -31,9 +34,16 @@ class SharedBytes {
  private:
   friend class LoopBytes;
   static constexpr std::size_t kDividedPart = 8;
+  struct Loan {
+    std::atomic<std::size_t> bytes = 0;
+    std::atomic<Instant> counts_until = Instant();
+  };
   struct Common {
-    std::atomic<std::size_t> borrowed = 0;
+    void Count(Loan& loan, std::size_t bytes) { borrowed += bytes - loan.bytes.exchange(bytes); }
+
+    std::atomic<std::size_t> borrowed = 0;  // the sum of the loans
     std::atomic<Instant> awaited_until = Instant();
+    Locked<std::vector<Loan*>> loans;
   };
 
   std::size_t bytes_max_;
@@ -47,21 +57,20 @@ class LoopBytes {
  public:
   static constexpr Duration kRetryPause = std::chrono::milliseconds(10);
 
-  explicit LoopBytes(SharedBytes budget) : budget_(std::move(budget)) {}
-  ~LoopBytes() { Set(0); }
+  // It may outlive `loop` if it only gives bytes back.
+  LoopBytes(const Loop& loop, SharedBytes budget);
+  ~LoopBytes();
   LoopBytes(const LoopBytes&) = delete;
   LoopBytes& operator=(const LoopBytes&) = delete;
 
   // Also beyond the limit. Within its own part a loop writes nothing that others read.
-  void Set(std::size_t bytes) {
-    const std::size_t before = borrowed();
-    held_ = bytes;
-    if (borrowed() != before) budget_.common_->borrowed += borrowed() - before;
-  }
+  void Set(std::size_t bytes);
+  // To be called about once a second while bytes are borrowed, or this loop counts as stalled.
+  void Renew();
 
   std::size_t held() const { return held_; }
   std::size_t borrowed() const { return held_ - std::min(held_, budget_.own_bytes_); }
-  std::size_t BorrowedByOthers() const { return budget_.common_->borrowed - borrowed(); }
+  std::size_t BorrowedByOthers() const;
   // The most that this loop may hold now.
   std::size_t Limit() const {
     const std::size_t common = budget_.common_bytes_;
@@ -79,9 +88,14 @@ class LoopBytes {
   }
 
  private:
+  void ForgetStalledLoops() const;
+
+  const Loop& loop_;
   const SharedBytes budget_;
+  SharedBytes::Loan loan_;
   std::size_t held_ = 0;
   Instant noted_until_;
+  mutable Instant next_stall_check_;
 };
 
 }  // namespace kronika

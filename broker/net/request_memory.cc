@@ -21,7 +21,7 @@ constexpr std::size_t kReserveSharesOfALoopMin = 4;
 
 void RequestMemory::ShareAmong(std::size_t loops, const SharedBytes& budget,
                                std::weak_ptr<SharedLimit> excess) {
-  charged_.emplace(budget);
+  charged_.emplace(*loop_, budget);
   options_.reserve_bytes /= loops;
   reserve_share_bytes_ =
       std::min(reserve_share_bytes_, options_.reserve_bytes / kReserveSharesOfALoopMin);
@@ -40,9 +40,7 @@ bool RequestMemory::Fits(const RequestAccount& account, std::size_t room) const 
 }
 
 bool RequestMemory::IsAwaitedElsewhere() const {
-  const auto excess = excess_.lock();
-  return charged_->IsAwaited(loop_->Now()) ||
-         (excess && excess->own().jobs > 0 && excess->OthersWait());
+  return charged_->IsAwaited(loop_->Now()) || (OwnsExcess() && excess_.lock()->OthersWait());
 }
 
 // It lasts until each of them has looked once.
@@ -65,8 +63,8 @@ void RequestMemory::Serve() {
   while (!waiting_.empty()) {
     RequestAccount& next = *waiting_.front();
     if (!Fits(next, next.wanted_)) {
-      if (exceeding_ != nullptr || (HasExcess() && IsExceeded()) || !TakeExcess())
-        return ServeAgainSoon();
+      const bool has_exceeded = (excess_.expired() || OwnsExcess()) && IsExceeded();
+      if (exceeding_ != nullptr || has_exceeded || !TakeExcess()) return ServeAgainSoon();
       exceeding_ = &next;
     }
     next.Give(next.wanted_);
@@ -85,20 +83,18 @@ void RequestMemory::ServeAgainSoon() {
   });
 }
 
-bool RequestMemory::HasExcess() const {
+bool RequestMemory::OwnsExcess() const {
   const auto excess = excess_.lock();
-  return !excess || excess->own().jobs > 0;
+  return excess && excess->own().jobs > 0;
 }
 
 // A refusal puts this loop in line, so that one with a steady backlog cannot keep the right.
 bool RequestMemory::TakeExcess() {
-  return HasExcess() || excess_.lock()->TryTake({.jobs = 1}, {.jobs = 1});
+  return excess_.expired() || OwnsExcess() || excess_.lock()->TryTake({.jobs = 1}, {.jobs = 1});
 }
 
 void RequestMemory::ReturnExcess() {
-  if (exceeding_ != nullptr || IsExceeded()) return;
-  if (const auto excess = excess_.lock(); excess && excess->own().jobs > 0)
-    excess->Release({.jobs = 1});
+  if (exceeding_ == nullptr && OwnsExcess() && !IsExceeded()) excess_.lock()->Release({.jobs = 1});
 }
 
 void RequestMemory::Recharge(RequestAccount& account) {
@@ -121,6 +117,7 @@ void RequestMemory::Arm() {
 // waiting as well.
 void RequestMemory::Look() {
   armed_ = false;
+  charged_->Renew();
   // Other connections may have given a part of the reserve back.
   for (RequestAccount* account : Accounts(waiting_)) account->GiveFromReserve(account->wanted_);
   if (Pressed()) TellOtherLoops();

@@ -92,7 +92,7 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
   void Wait(RequestAccount& account);
   void Serve();
   void ServeAgainSoon();
-  bool HasExcess() const;
+  bool OwnsExcess() const;
   bool TakeExcess();
   void ReturnExcess();
   bool IsDeadlocked() const;
@@ -112,7 +112,7 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
   RequestAccount* exceeding_ = nullptr;  // the one of invariant 2
   std::weak_ptr<SharedLimit> excess_;
   std::size_t reserve_share_bytes_ = options_.reserve_bytes / kReserveShares;  // of a principal
-  std::optional<LoopBytes> charged_{SharedBytes(options_.bytes_max)};
+  std::optional<LoopBytes> charged_{std::in_place, *loop_, SharedBytes(options_.bytes_max)};
   std::size_t reserve_used_ = 0;
   std::uint64_t waits_ = 0;
   std::uint64_t waits_seen_ = 0;  // by the last Look()

@@ -13,18 +13,13 @@ import clients
 import results
 import wire
 from cluster import PEER_IS_KAFKA, SANITIZED, ClusterTest
-from process import wait_for
+from process import memory_bytes, wait_for
 
 MIB = 1024 * 1024
 BOUND, CONNECTIONS, BEGUN = 64 * MIB, 30, 60 * MIB
 # The room of one read beyond the budget; then what a frame costs while it moves to a larger block, and what the allocator
 # keeps for a while of the blocks before.
 ONE_READ, BLOCKS = MIB, BOUND + BEGUN
-
-
-def resident(pid):
-    status = Path(f"/proc/{pid}/status").read_text()
-    return next(int(line.split()[1]) * 1024 for line in status.splitlines() if line.startswith("VmRSS:"))
 
 
 class Begun:
@@ -81,7 +76,7 @@ class BegunRequests(RequestMemoryTest):
     def test_stock_clients_go_on_and_memory_is_bounded(self):
         self.write_and_read(self.topic("before"), ["x"])
         pid = self.cluster.pid(0)
-        before = resident(pid)
+        before = memory_bytes(pid)
         begun = []
         self.addCleanup(lambda: [one.close() for one in begun])
         begun += [Begun(self.cluster.port(0)) for _ in range(CONNECTIONS)]
@@ -90,7 +85,7 @@ class BegunRequests(RequestMemoryTest):
                  "all but the reserve is used up")
         self.write_and_read(self.topic("meanwhile"), [f"record {i}" for i in range(20)])
         self.assertLessEqual(self.metric("bytes"), BOUND + BEGUN + ONE_READ)
-        grown = resident(pid) - before
+        grown = memory_bytes(pid) - before
         print(f"{CONNECTIONS} connections with {BEGUN // MIB} MiB of a begun request each: {grown / MIB:.0f} MiB more resident, "
               f"{self.metric('bytes') / MIB:.0f} MiB charged, bound {BOUND // MIB} MiB and one request")
         if not SANITIZED:

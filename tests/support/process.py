@@ -24,6 +24,11 @@ def cpu_of_children():
     return usage.ru_utime + usage.ru_stime
 
 
+def memory_bytes(pid, field="VmRSS"):
+    """That field of the process's status, such as RssAnon or VmHWM."""
+    return int(Path(f"/proc/{pid}/status").read_text().partition(f"\n{field}:")[2].split()[0]) * 1024
+
+
 def wait_for(condition, seconds, what, interval=0.05):
     """Waits until `condition()` is true and returns its value; an AssertionError names `what` was waited for.
 

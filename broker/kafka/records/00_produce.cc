@@ -146,7 +146,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                          .producer_id = header ? header->producer_id : -1,
                          .first_sequence = header ? header->base_sequence : -1,
                          .producer_epoch = header ? header->producer_epoch : std::int16_t{-1},
-                         .early_refusals = services_.early_refusals->count()};
+                         .early_refusals = early_refusals_};
     KafkaError error = Check(topic, data.index, has_transactional_id);
     ShardId shard = kMainShard;
     if (error == KafkaError::kNone) {
@@ -304,6 +304,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   const Acks acks_;
   Reply<ProduceResponse> reply_;
   ProduceResponse response_;
+  const std::uint64_t early_refusals_ = services_.early_refusals->count();
   std::vector<Share> shares_;   // by shard
   std::size_t share_size_ = 0;  // if the batches are spread evenly
   std::size_t waiting_ = 1;     // for Start(), and for each shard that is asked

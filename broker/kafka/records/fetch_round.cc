@@ -43,21 +43,22 @@ void FetchRound::Add(std::size_t target, ShardId shard, const PartitionRead& rea
 }
 
 // Other fetches take from the pool while this one waits for an answer.
-void FetchRound::ApplyRoom() {
+std::size_t FetchRound::ApplyRoom() {
   const std::size_t room = context_.lease->AnswerBytesMax();
   lacks_memory_ = lacks_memory_ || room == 0;
   rules_.bytes_max = std::min(rules_.bytes_max, room);
+  return room;
 }
 
 void FetchRound::Run(const std::shared_ptr<Owner>& owner, ReadRules rules) {
   rules_ = std::move(rules);
   began_ = services_.loop->Now();
-  ApplyRoom();
+  const std::size_t room = ApplyRoom();
   const auto asked = static_cast<std::size_t>(
       std::ranges::count_if(shares_, [](const Share& share) { return !share.items.empty(); }));
   const std::size_t shards = std::max<std::size_t>(asked, 1);
   const std::size_t even_part = rules_.bytes_max / shards;
-  const std::size_t most = context_.lease->AnswerBytesMax() / shards * kReadExcessFactor;
+  const std::size_t most = room / shards * kReadExcessFactor;
   unanswered_ = asked;
   is_taking_ = true;
   for (ShardId shard = 0; shard < shares_.size(); ++shard) {
@@ -157,7 +158,7 @@ void FetchRound::Take(Owner& owner, const Item& item, ReadOutcome& outcome) {
     bytes_read_ += bytes;
   } else {
     context_.lease->Drop(outcome.read.records);
-    DropRecords(outcome.read);
+    outcome.read.aborted.clear();
   }
   owner.OnRead(item.target, outcome);
 }

@@ -64,7 +64,7 @@ class FetchRound {
     std::vector<ReadOutcome> outcomes;
   };
 
-  void ApplyRoom();
+  std::size_t ApplyRoom();
   void AskShard(const std::shared_ptr<Owner>& owner, ShardId shard, std::size_t even_part,
                 std::size_t most);
   void OnShardAnswered(Owner& owner, Share& share);

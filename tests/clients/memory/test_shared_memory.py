@@ -1,6 +1,5 @@
 """With 16 shards, a broker serves what it serves without any, on the same memory budget."""
 
-import re
 import struct
 import sys
 import unittest
@@ -10,7 +9,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
 import wire
 from cluster import PEER_IS_KAFKA, SANITIZED, ClusterTest
-from process import wait_for
+from process import memory_bytes, wait_for
 
 JOIN_GROUP = 11
 UNKNOWN_TOPIC_OR_PARTITION = 3
@@ -37,16 +36,13 @@ class SixteenShards(ClusterTest):
 
     @unittest.skipIf(SANITIZED, "a sanitizer keeps freed memory")
     def test_batches_for_a_missing_topic_are_remembered_once(self):
-        producer, before = self.connect(), self.resident_mib()
+        producer, before = self.connect(), memory_bytes(self.cluster.pid(0), "RssAnon")
         for producer_id in range(60):
             batch = wire.blob(wire.batch([b""], producer=(producer_id, 0, 0)))
             topic = wire.string("missing") + wire.array([struct.pack(">i", partition) + batch for partition in range(2000)])
             answer = producer.request(wire.PRODUCE, 3, struct.pack(">hhi", -1, -1, 10_000) + wire.array([topic]))
             self.assertEqual((1, "missing", (2000, 0, UNKNOWN_TOPIC_OR_PARTITION)), (answer.take("i"), answer.string(), answer.take("iih")))
-        self.assertLess(self.resident_mib() - before, 48)
-
-    def resident_mib(self):
-        return int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{self.cluster.pid(0)}/status").read_text())[1]) // 1024
+        self.assertLess(memory_bytes(self.cluster.pid(0), "RssAnon") - before, 48 << 20)
 
 
 if __name__ == "__main__":

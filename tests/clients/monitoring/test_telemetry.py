@@ -16,7 +16,7 @@ import results
 import telemetry
 import wire
 from cluster import BINARY, LONG_FORM, ClusterTest, long_form
-from process import run, wait_for
+from process import memory_bytes, run, wait_for
 from relay import Relay
 from schemas import APIS, Codec
 
@@ -138,9 +138,6 @@ class Dropped(ClusterTest):
 class Flood(ClusterTest):
     BROKERS = 1
 
-    def resident_mib(self):
-        return int(re.search(r"VmRSS:\s+(\d+)", Path(f"/proc/{self.cluster.pid(0)}/status").read_text())[1]) >> 10
-
     def test_100000_instances_leave_memory_bounded(self):
         self.cluster.command("client", "subscribe", "all")
         connection = self.enterContext(wire.Connection(self.cluster.port(0), 60))
@@ -149,7 +146,7 @@ class Flood(ClusterTest):
         for _ in range(5):
             for _ in range(20_000):
                 self.assertEqual(0, connection.request(PUSH.key, 0, uuid.uuid4().bytes + rest, True).take("ih")[1])
-            resident.append(self.resident_mib())
+            resident.append(memory_bytes(self.cluster.pid(0)) >> 20)
         print(f"resident MiB after each 20,000 instances: {resident}")
         self.assertEqual(16_384, self.cluster.metric(0, "kronika_telemetry_instances"))
         self.assertLess(resident[-1] - resident[1], 8)

@@ -16,7 +16,7 @@ from typing import ClassVar
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
 from cluster import LONG_FORM, SANITIZED
-from process import wait_for
+from process import memory_bytes, wait_for
 from secured import SecuredTest
 
 SILENT = 10_000 if LONG_FORM else 1_200
@@ -65,8 +65,7 @@ class FullListener(CrowdTest):
     SETTINGS = PATIENT | {"logins_per_address": "10000", "broker_defaults": f"{{max.connections: {SILENT}}}"}
 
     def resident_kib(self):
-        status = Path(f"/proc/{self.cluster.pid(0)}/status").read_text()
-        return next(int(line.split()[1]) for line in status.splitlines() if line.startswith("RssAnon:"))
+        return memory_bytes(self.cluster.pid(0), "RssAnon") >> 10
 
     def hello(self):
         sent = ssl.MemoryBIO()

@@ -10,7 +10,6 @@ namespace {
 class SharedRequestMemoryTest : public RequestMemoryTest {
  protected:
   void SetUp() override {
-    const SharedBytes budget(8 * kMiB, 2);
     memory->ShareAmong(2, budget, first_excess);
     second->ShareAmong(2, budget, second_excess);
   }
@@ -27,6 +26,7 @@ class SharedRequestMemoryTest : public RequestMemoryTest {
     }
   }
 
+  const SharedBytes budget{8 * kMiB, 2};
   const SharedUsage usage = SharedUsage::ForSeveralLoops();
   const std::shared_ptr<SharedLimit> first_excess = std::make_shared<SharedLimit>(loop, usage);
   const std::shared_ptr<SharedLimit> second_excess = std::make_shared<SharedLimit>(loop, usage);
@@ -54,6 +54,14 @@ TEST_F(SharedRequestMemoryTest, OneLoopAtATimeExceedsTheBudget) {
   EXPECT_EQ(ahead.sink.requests.size(), 1U);
   EXPECT_EQ(behind.sink.requests.size(), 1U);
   EXPECT_EQ(first_excess->Total().jobs, 0U);
+}
+
+TEST_F(SharedRequestMemoryTest, ALoopThatRunsKeepsItsLoan) {
+  RequestAccount parked(memory, nullptr);
+  parked.Settle({.unanswered = 7 * kMiB});
+  const LoopBytes other(loop, budget);
+  SendFor(seconds(20));
+  EXPECT_EQ(other.Limit(), kMiB);
 }
 
 TEST_F(SharedRequestMemoryTest, ASilentClientIsClosedOnlyIfAnotherLoopWaits) {
