@@ -19,6 +19,13 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
+# CMake searches its own installation, too. One from conda-forge has its own c-ares and libcurl, which programs would load in place of
+# the distribution's.
+get_filename_component(cmake_installation ${CMAKE_ROOT}/../.. ABSOLUTE)
+if(EXISTS ${cmake_installation}/conda-meta)
+  list(APPEND CMAKE_SYSTEM_IGNORE_PREFIX_PATH ${cmake_installation})
+endif()
+
 include(deploy/cmake/jobs.cmake)
 include(deploy/cmake/pgo.cmake)
 include(deploy/cmake/precompile.cmake)

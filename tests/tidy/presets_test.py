@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -11,6 +12,7 @@ from pathlib import Path
 from tree import Tree
 
 ROOT = Path(__file__).resolve().parents[2]
+CMAKE_INSTALLATION = Path(shutil.which("cmake")).resolve().parents[1]
 
 
 def configure(*options):
@@ -40,6 +42,13 @@ class Packager(unittest.TestCase):
         files = configure("-GNinja", "-DCMAKE_CXX_FLAGS=-g -O2", "-DKRONIKA_TEST_BUILD=ON")
         self.assertTrue(files)
         self.assertEqual([], [entry for entry in files if entry[1] != ["-g", "-O2"]])
+
+    @unittest.skipUnless((CMAKE_INSTALLATION / "conda-meta").exists(), "this CMake is not conda-forge's")
+    def test_no_library_comes_from_the_installation_of_cmake(self):
+        with tempfile.TemporaryDirectory() as build:
+            subprocess.run(["cmake", "--preset", "dev", "-B", build], cwd=ROOT, stdout=subprocess.DEVNULL, check=True)
+            rules = Path(build, "build.ninja").read_text()
+        self.assertEqual(set(), set(re.findall(rf"{re.escape(str(CMAKE_INSTALLATION))}/(?:lib|include)\S*", rules)))
 
 
 if __name__ == "__main__":
