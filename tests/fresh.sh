@@ -118,7 +118,7 @@ lend_test_tools() {
   python="python$(<"$root/.python-version")"
   path="$("$python" -c 'import sys; print(sys.base_prefix)')"
   lend "$path/bin/$python" "$path"
-  lend_programs go java mvn
+  lend_programs go java keytool mvn
 }
 
 inside() {

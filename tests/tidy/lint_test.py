@@ -50,7 +50,7 @@ class Clang(TreeTest):
         source = self.root / "broker" / "a.cc"
         self.write("build/dev/compile_commands.json", json.dumps([
             {"directory": str(self.root / "build/dev"), "file": str(source),
-             "command": f"/usr/bin/cmake -E env A=b /usr/bin/g++ -std=c++23 -Wall -DNAME='\"$x\"' -o a.o -c {source}"}]))
+             "command": f"/usr/bin/cmake -E env A=b g++ -std=c++23 -Wall -DNAME='\"$x\"' -o a.o -c {source}"}]))
         if clang.skip(Tree(self.root)):
             self.skipTest(clang.skip(Tree(self.root)))
         return self.problems(clang, broker__a_cc=text)
