@@ -35,6 +35,7 @@ for name in gcc g++ cc c++; do
   # By themselves they would read conda's glibc, and none of the distribution's libraries.
   printf '#!/bin/sh\nexec %s --sysroot=/ "$@"\n' "$gcc-$name" >"$prefix/bin/$name"
   chmod +x "$prefix/bin/$name"
+  touch -r "$gcc-$name" "$prefix/bin/$name"  # ccache knows a compiler by this time
 done
 for name in gcc-ar gcc-ranlib; do ln -sf "$gcc-$name" "$prefix/bin/$name"; done
 ln -sf "$prefix"/cmake/bin/{cmake,ctest} "$prefix/bin/"
