@@ -63,9 +63,11 @@ class StuckSync(ChaosTest):
     def test_others_take_over_when_only_a_segment_hangs(self):
         topic = self.create("segment", 1)
         self.wait_in_sync(topic)
-        load = self.load(topic, 1, settings=("linger.ms=500",), bytes_per_second=1_500_000)
         victim = self.partitions(topic)[0][1] - 1
-        wait_for(lambda: self.cluster.metric(victim, "kronika_journal_bytes_referenced_total") > 0, 30, "batches are written once")
+        written_once = "kronika_journal_bytes_referenced_total"
+        before = self.cluster.metric(victim, written_once)  # the cases share their brokers
+        load = self.load(topic, 1, settings=("linger.ms=500",), bytes_per_second=1_500_000)
+        wait_for(lambda: self.cluster.metric(victim, written_once) > before, 30, "batches are written once")
         (segment,) = self.cluster.data(victim).glob(f"topics/{topic}-0/*.log")
         tracer = self.hang_syncs(victim, 60, only=("-P", segment))
         wait_for(lambda: "a segment write hangs" in self.cluster.log(victim), 40, "the broker offers its leadership")
