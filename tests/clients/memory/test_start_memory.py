@@ -69,9 +69,15 @@ class StartTest(ClusterTest):
         def used():
             return sum(self.cluster.metric(broker, f"kronika_journal_bytes_{how}_total") for how in ("written", "referenced"))
 
+        def entries(broker):
+            return sum(group["applied"] for group in self.cluster.status(broker)["groups"] if group["topic"] == TOPIC)
+
         while (left := mib * MIB - used()) > 0:
             self.produce(max(1, int(min(left / 2, 8 * MIB)) // (self.partitions * (len(self.batch) + 100))))
-        self.assertEqual(0, self.cluster.metric(broker, "kronika_checkpoints_total"), "a checkpoint has shortened the replay")
+            # A follower that lags would get more than was counted.
+            wait_for(lambda: len(set(map(entries, range(self.BROKERS)))) == 1, 60, "all replicas have the batches")
+        self.assertEqual(0, self.cluster.metric(broker, "kronika_checkpoints_total"),
+                         f"a checkpoint has shortened the replay of {used() / MIB:.0f} MiB")
 
     def produce(self, rounds):
         """In each round every partition gets the batch."""
