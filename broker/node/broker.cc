@@ -291,7 +291,12 @@ bool Broker::MetadataIsFresh() const {
 
 BrokerId Broker::ControllerId() const {
   auto* group = groups_ ? groups_->Find(kMetadataGroup) : nullptr;
-  return group && !metadata::NeedsMigration(*Image()) ? group->status().leader.broker : kNoBroker;
+  const BrokerId leader = group != nullptr ? group->status().leader.broker : kNoBroker;
+  if (leader == kNoBroker || !metadata::NeedsMigration(*Image())) return leader;
+  // A broker that began empty cannot tell an old cluster from the old part of its log. Its
+  // registration shows which it is (CheckNotJoinedTooEarly).
+  const bool has_waited = migration_wait_.logged() != nullptr;
+  return !has_waited && migration_wait_.RunsOlderRelease(leader) ? leader : kNoBroker;
 }
 
 Services Broker::MakeServices() {
