@@ -165,7 +165,7 @@ void FetchLease::SetCharge(std::size_t bytes) {
   const std::size_t before = std::exchange(charge_, bytes);
   pool_.bytes.Set(pool_.bytes.held() - before + bytes);
   if (bytes > before) memory_->WatchWhileBorrowed(pool_);
-  if (!pool_.is_full()) memory_->ScheduleServe(pool_);
+  if (!pool_.waiting.empty() && !pool_.is_full()) memory_->ScheduleServe(pool_);
 }
 
 }  // namespace kronika::broker::net
