@@ -40,8 +40,13 @@ Status LoopBridge::Await(std::move_only_function<void(Thunk)> run, client::Momen
     });
   });
   std::unique_lock lock(shared_->mutex);
-  shared_->changed.wait_until(lock, deadline,
-                              [&] { return *finished || shared_->loop == nullptr; });
+  const auto is_over = [&] { return *finished || shared_->loop == nullptr; };
+  // A library that converts a deadline to the system clock overflows on the last one, and spins.
+  if (deadline == client::Moment::max()) {
+    shared_->changed.wait(lock, is_over);
+  } else {
+    shared_->changed.wait_until(lock, deadline, is_over);
+  }
   if (shared_->loop == nullptr) return Fail(ErrorCode::kDenied, "the broker is stopping");
   return *finished ? Status() : Fail(ErrorCode::kTimedOut, "timed out waiting for a response");
 }
