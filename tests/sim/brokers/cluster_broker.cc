@@ -249,12 +249,6 @@ void SimBroker::Run(const metadata::Identity& identity, Mailbox::Delay mailbox_d
   std::ranges::for_each(identity.contacts, learn);
   broker_->Start([this](Status started) {
     if (!started) return End(started.error());
-    const auto missing =
-        static_cast<std::uint64_t>(std::ranges::count_if(fenced(), [](const auto& each) {
-          return each.second.why.starts_with("its data is missing");
-        }));
-    repairs_before_.expected +=
-        std::min(missing, std::exchange(repairs_before_.rebuilds_cut_short, 0));
     if (source_) broker_->mirrors()->SetSource(source_.get());
     if (plan_.journal.forced_run_mode_period > Duration())
       LimitJournalAtTimes(scheduler_, *this, false);
@@ -265,6 +259,15 @@ void SimBroker::Run(const metadata::Identity& identity, Mailbox::Delay mailbox_d
 // As the daemon does.
 void SimBroker::ServeWhenReady() {
   if (ended_ || stopping_) return;
+  // Further shards recover after the start has ended.
+  if (repairs_before_.rebuilds_cut_short > 0 && HasStarted()) {
+    const auto missing =
+        static_cast<std::uint64_t>(std::ranges::count_if(fenced(), [](const auto& each) {
+          return each.second.why.starts_with("its data is missing");
+        }));
+    repairs_before_.expected +=
+        std::min(missing, std::exchange(repairs_before_.rebuilds_cut_short, 0));
+  }
   if (broker_->readiness().NotReadyReason().empty()) {
     std::vector<SimLoop*> network_loops;
     network_loops.reserve(further_.size());
