@@ -6,7 +6,6 @@ The journal is written under a large budget, so that no checkpoint shortens it. 
 """
 
 import os
-import re
 import struct
 import sys
 import time
@@ -17,7 +16,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
 import wire
 from cluster import BINARY, LONG_FORM, PEER_IS_KAFKA, SANITIZED, ClusterTest, long_form
-from process import wait_for
+from process import memory_bytes, wait_for
 
 MIB = 1024 * 1024
 WRITER = os.environ.get("KRONIKA_EARLIER", str(BINARY))
@@ -63,7 +62,7 @@ class StartTest(ClusterTest):
         return referenced
 
     def peak_mib(self, broker):
-        return int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{self.cluster.pid(broker)}/status").read_text())[1]) // 1024
+        return memory_bytes(self.cluster.pid(broker), "VmHWM") >> 20
 
     def fill_journal(self, broker, mib):
         def used():
