@@ -7,16 +7,12 @@ import argparse
 import statistics
 import time
 import urllib.request
-from pathlib import Path
 
 import turns
+from process import cpu_seconds
 
 VIEWS = (("traffic", ""), ("traffic", "topic=topic-0"), ("lag", "group=group-0"), ("groups", "topic=topic-0"), ("moves", ""),
          ("deleted", ""), ("topics", ""), ("cluster", ""), ("groups", ""))
-
-
-def processor_ms(pid: int) -> float:
-    return sum(int(each.read_text().split()[0]) for each in Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e6
 
 
 def view_ms(port: int, view: str, form: str) -> float:
@@ -39,9 +35,9 @@ def main() -> None:
         for first in range(0, len(topics), turns.TOPICS_PER_REQUEST):
             turns.create(brokers, topics[first:first + turns.TOPICS_PER_REQUEST])
         turns.commit(brokers, len(topics), topics)
-        before = processor_ms(brokers.pid(0))
+        before = cpu_seconds(brokers.pid(0))
         time.sleep(words.seconds)
-        print(f"at rest: {(processor_ms(brokers.pid(0)) - before) / words.seconds:.1f} ms of processor time a second", flush=True)
+        print(f"at rest: {(cpu_seconds(brokers.pid(0)) - before) * 1000 / words.seconds:.1f} ms of processor time a second", flush=True)
         logs = turns.Logs(brokers)
         logs.news()
         for view, form in VIEWS:

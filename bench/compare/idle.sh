@@ -21,14 +21,11 @@ dir=$(mktemp -d)
 cluster() { "$root/deploy/cluster.sh" --dir "$dir/cluster" "$@"; }
 trap 'cluster stop >/dev/null 2>&1 || true; rm -rf "$dir"' EXIT
 
-# Of all brokers, in nanoseconds: of every thread, the time that the scheduler gave it.
+# Of all brokers, in nanoseconds, with the threads that have ended.
 busy() {
-  local i pid sum=0 time
-  for i in 0 1 2; do
-    read -r pid _ <"$dir/cluster/node$i/pid"
-    while read -r time _; do sum=$((sum + time)); done < <(cat "/proc/$pid/task/"*/schedstat)
-  done
-  echo "$sum"
+  local i
+  for i in 0 1 2; do awk '{print $14 + $15}' "/proc/$(cut -d' ' -f1 "$dir/cluster/node$i/pid")/stat"; done |
+    awk -v hz="$(getconf CLK_TCK)" '{s += $1} END {printf "%.0f\n", s * 1e9 / hz}'
 }
 memory() { for i in 0 1 2; do read -r pid _ <"$dir/cluster/node$i/pid"; grep VmRSS "/proc/$pid/status"; done | awk '{s += $2} END {print int(s / 1024)}'; }
 

@@ -21,6 +21,7 @@ from registry_fixture import add_registries
 # isort: split
 import wire
 from cluster import USUAL_JOURNAL, Kronika
+from process import cpu_seconds
 
 BAR_PERCENT = 5
 PRODUCERS = 4
@@ -41,11 +42,6 @@ def order(schema_id: int, number: int) -> bytes:
     item = text(f"product-{number:012}") + wire.put_varint(2) + struct.pack("<d", 19.9)
     return b"".join((struct.pack(">bi", 0, schema_id), wire.put_varint(1_000_000 + number), text(f"{number:036}"), wire.put_varint(1),
                      text("Leave at the door"), wire.put_varint(1_795_280_700_123), wire.put_varint(ITEMS), item * ITEMS, b"\0"))
-
-
-def cpu_seconds(pid: int) -> float:
-    """From the scheduler's statistics, which are finer than clock ticks."""
-    return sum(int((task / "schedstat").read_text().split()[0]) for task in Path(f"/proc/{pid}/task").iterdir()) / 1e9
 
 
 def cpu_for(cluster: Kronika, topic: str, batch: bytes, batches: int) -> float:

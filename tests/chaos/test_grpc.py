@@ -4,7 +4,6 @@ docs/reference/hosts.md.
 The layers grpc and grpc_tls of the long form run the other chaos tests with it.
 """
 
-import contextlib
 import os
 import re
 import shutil
@@ -21,7 +20,7 @@ import ports
 import results
 from chaos import ChaosTest
 from cluster import BINARY, LONG_FORM, NO_SHARDS, PEER_IS_KAFKA, SMALL_JOURNAL, repeats
-from process import ROOT, Process, run, wait_for
+from process import ROOT, Process, run, thread_files, wait_for
 
 GRPC = "kronika_peer_grpc_connections"
 LANES = 6  # three to each of two other brokers
@@ -61,11 +60,7 @@ class ChangeOver(GrpcTest):
 
     def runs_grpc(self):
         """By the name of one of its threads."""
-        names = []
-        for file in Path(f"/proc/{self.cluster.pid(0)}/task").glob("*/comm"):
-            with contextlib.suppress(OSError):  # a thread that dialled has ended
-                names.append(file.read_text().strip())
-        return "grpc_global_tim" in names
+        return ["grpc_global_tim"] in thread_files(self.cluster.pid(0), "comm").values()
 
     @repeats("three brokers behind HAProxy")
     def test_over_and_back(self):

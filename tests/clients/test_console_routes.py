@@ -17,7 +17,7 @@ import clients
 import results
 from browser import CHANGES, SCHEMA_CHANGES, SECONDS, ConsoleTest
 from cluster import long_form
-from process import ROOT, run, wait_for
+from process import ROOT, run, thread_files, wait_for
 
 
 class Routes(ConsoleTest):
@@ -126,7 +126,7 @@ class Routes(ConsoleTest):
 
     def test_views_that_hang_are_bounded_and_hold_up_nothing(self):
         def threads():
-            return [name.read_text() for name in Path(f"/proc/{self.cluster.pid(0)}/task").glob("*/comm")].count("console\n")
+            return list(thread_files(self.cluster.pid(0), "comm").values()).count(["console"])
 
         self.addCleanup(self.restart)
         # The broker sends its clients, and so its console, to a port that accepts and never answers.

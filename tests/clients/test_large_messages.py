@@ -10,7 +10,7 @@ import clients
 import results
 import wire
 from cluster import BINARY, USUAL_JOURNAL, ClusterTest
-from process import run, wait_for
+from process import run, thread_files, wait_for
 
 LARGEST = 32 << 20
 BATCH_HEADER = 100  # at most: of a batch with one record without a key
@@ -121,8 +121,8 @@ class LargeWhenDecompressed(ClusterTest):
         self.cluster.command("topic", "create", topic, "-p", "1", "-r", "1")
         clients.python(PRODUCE_GZIP, self.cluster.bootstrap, topic)
         busy_ns = Counter()
-        for thread in Path(f"/proc/{self.cluster.pid(0)}/task").iterdir():
-            busy_ns[(thread / "comm").read_text().strip()] += int((thread / "schedstat").read_text().split()[0])
+        for name, schedstat in thread_files(self.cluster.pid(0), "comm", "schedstat").values():
+            busy_ns[name] += int(schedstat.split()[0])
         self.assertGreater(busy_ns["worker"], 0)
         self.assertGreater(busy_ns["checker"], 2 * busy_ns["worker"], busy_ns)
 

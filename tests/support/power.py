@@ -27,7 +27,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from cluster import BINARY
-from process import run, wait_for
+from process import run, thread_files, wait_for
 
 OWN_MOUNTS = "KRONIKA_TEST_OWN_MOUNTS"
 WRITEBACK = Path("/proc/sys/vm/dirty_writeback_centisecs")
@@ -166,11 +166,7 @@ def _state(pid):
 
 def _stopped(pid):
     """Whether every thread of a process stands still; a thread in the kernel stops when its call ends."""
-    states = []
-    for task in Path(f"/proc/{pid}/task").iterdir():
-        text = (task / "stat").read_text()
-        states.append(text[text.rindex(")") + 2])
-    return all(state == "T" for state in states)
+    return all(text[text.rindex(")") + 2] == "T" for (text,) in thread_files(pid, "stat").values())
 
 
 def start_on_own_disks(test, cluster, folder, mib, file_system="ext4"):

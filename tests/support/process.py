@@ -3,6 +3,7 @@
 A Process is a group of its own, so that what it started ends with it; nothing is ever found by name.
 """
 
+import contextlib
 import json
 import os
 import resource
@@ -27,6 +28,20 @@ def cpu_of_children():
 def memory_bytes(pid, field="VmRSS"):
     """That field of the process's status, such as RssAnon or VmHWM."""
     return int(Path(f"/proc/{pid}/status").read_text().partition(f"\n{field}:")[2].split()[0]) * 1024
+
+
+def cpu_seconds(pid):
+    """Finer than clock ticks, and with the threads that have ended. The clock is that of clock_getcpuclockid(3)."""
+    return time.clock_gettime(~pid << 3 | 2)
+
+
+def thread_files(pid, *names):
+    """{thread id: the texts of these files of /proc}. The threads of a pool come and go."""
+    found = {}
+    for task in Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            found[int(task.name)] = [(task / name).read_text().strip() for name in names]
+    return found
 
 
 def wait_for(condition, seconds, what, interval=0.05):
