@@ -18,7 +18,7 @@ import history
 import results
 from chaos import ChaosTest
 from cluster import LONG_FORM, SANITIZED, SMALL_JOURNAL
-from process import wait_for
+from process import memory_bytes, wait_for
 
 MIB = 1 << 20
 SECONDS, CYCLES = (3600, 10_000) if LONG_FORM else (8, 1_000_000)  # whichever is over first; the time only after FEWEST
@@ -104,10 +104,9 @@ class TopicCycles(ChaosTest):
                     disk += (Path(folder) / name).stat().st_blocks * 512
                 except FileNotFoundError:
                     pass  # it went meanwhile
-        memory = next(line for line in (process / "status").read_text().splitlines() if line.startswith("VmRSS:"))
         return Held(folders=sorted(set(os.listdir(data / "topics")) - {f"{stays}-0"}), disk=disk,
                     groups=int(self.cluster.metric(broker, "kronika_groups")), files=len(os.listdir(process / "fd")),
-                    memory=int(memory.split()[1]) * 1024)
+                    memory=memory_bytes(process.name))
 
     def assert_as_before(self, broker, stays, before):
         grown = {}

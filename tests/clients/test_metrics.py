@@ -17,7 +17,7 @@ import ports
 import results
 import wire
 from cluster import BINARY, SMALL_JOURNAL
-from process import run, wait_for
+from process import memory_bytes, run, wait_for
 from prometheus import MONITORING, MonitoredTest, promtool
 from secured import Secured
 from speaker import Speaker
@@ -133,7 +133,7 @@ class Metrics(MonitoredTest):
         samples, process = self.samples(0), Path(f"/proc/{self.cluster.pid(0)}")
         version, commit = re.search(r"kronika (\S+) \(commit (\S+),", run([BINARY, "version"]).stdout).groups()
         self.assertIn(f'kronika_build_info{{version="{version}",commit="{commit}"}}', list(samples))
-        resident = int(re.search(r"VmRSS:\s*(\d+)", (process / "status").read_text())[1]) * 1024
+        resident = memory_bytes(process.name)
         self.assertAlmostEqual(resident, samples["process_resident_memory_bytes"], delta=resident / 4)
         self.assertAlmostEqual(len(os.listdir(process / "fd")), samples["process_open_fds"], delta=10)
         self.assertTrue(self.cluster.config(0).stat().st_mtime < samples["process_start_time_seconds"] < time.time())

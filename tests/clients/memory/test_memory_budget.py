@@ -2,7 +2,6 @@
 
 import asyncio
 import itertools
-import re
 import resource
 import socket
 import struct
@@ -15,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 import results
 import wire
 from cluster import LONG_FORM, PEER_IS_KAFKA, SANITIZED, ClusterTest
-from process import wait_for
+from process import memory_bytes, wait_for
 
 MIB = 1024 * 1024
 BUDGET_MIB, FLEETS, PRODUCERS = (512, (100, 1000), 200) if LONG_FORM else (256, (24,), 8)
@@ -122,7 +121,7 @@ class MemoryBudget(ClusterTest):
     def test_slow_consumers_and_a_burst(self):
         for fleet in FLEETS:
             wait = asyncio.run(self.load(fleet))
-            peak_mib = int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{self.cluster.pid(0)}/status").read_text())[1]) // 1024
+            peak_mib = memory_bytes(self.cluster.pid(0), "VmHWM") // MIB
             print(f"{fleet} slow consumers, {PRODUCERS} producers: at most {peak_mib} MiB resident with a budget of {BUDGET_MIB}; "
                   f"the quick consumer waited {wait:.2f} s at most")
             if not SANITIZED:

@@ -2,7 +2,6 @@
 
 import json
 import random
-import re
 import sys
 from pathlib import Path
 
@@ -14,6 +13,7 @@ import bounds
 import clients
 import results
 from cluster import PEER_IS_KAFKA
+from process import memory_bytes
 from schemas import APIS, ERRORS
 from secured import SecuredTest
 
@@ -185,7 +185,7 @@ class DeadLetters(QueueTest):
         broker = Path(f"/proc/{self.cluster.pid(queue.leader())}")
 
         def peak_mib():
-            return int(re.search(r"VmHWM:\s*(\d+)", (broker / "status").read_text())[1]) >> 10
+            return memory_bytes(broker.name, "VmHWM") >> 20
         member = queue.member()
         member.take(161)
         (broker / "clear_refs").write_text("5")  # the peak begins anew
