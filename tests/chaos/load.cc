@@ -116,12 +116,11 @@ class Load {
     std::int64_t produced_bytes = 0;
     while (g_stop == 0) {
       const std::int64_t due = (NowMs() - begin) * options_.bytes_per_second / 1000;
-      // Not more than a tenth of a second behind its rate: what a fault held up is not made up for.
-      if (due - produced_bytes > options_.bytes_per_second / 10) {
-        produced_bytes = due - options_.bytes_per_second / 10;
-      }
       while (produced_bytes < due && g_stop == 0) {
-        if (!ProduceOne()) break;
+        if (!ProduceOne()) {
+          produced_bytes = due;  // what a fault holds up is not made up for
+          break;
+        }
         produced_bytes += options_.record_bytes;
       }
       rd_kafka_poll(client_, 5);

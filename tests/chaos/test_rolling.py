@@ -24,7 +24,7 @@ from chaos import ChaosTest, now_ms  # noqa: E402
 from cluster import LONG_FORM  # noqa: E402
 from process import wait_for  # noqa: E402
 
-MS_PER_MEGABYTE = 1000
+ACKED_BYTES_PER_SECOND = 1e6
 STALL_MS = 3000
 WATCHED_PARTITIONS = 6
 HANDED_OVER = re.compile(r"transferred (\d+) of (\d+) leaderships? in (\d+) ms before shutdown; (\d+) not transferred")
@@ -146,7 +146,7 @@ class Rolling(ChaosTest):
             self.addCleanup(each.stop)
         for reader in readers:
             wait_for(lambda r=reader: r.error or len(r.last) == WATCHED_PARTITIONS, 60, "a group reads every partition")
-        wait_for(lambda: len({ack.partition for ack in load.read().acks}) == self.PARTITIONS, 30, "every partition takes the load")
+        wait_for(lambda: load.read().acked_bytes_per_second(now_ms() - 3000, now_ms()) >= ACKED_BYTES_PER_SECOND, 30, "the rate")
         rebalances = [reader.rebalances for reader in readers]
         for reader in readers:
             reader.forget()
@@ -162,6 +162,7 @@ class Rolling(ChaosTest):
         self.assert_load_is_well(load)
         self.assertEqual([], load.failed)
         self.assertEqual([], writer.errors)
+        self.assertGreaterEqual(rate, ACKED_BYTES_PER_SECOND)
         self.assertEqual(rebalances, [reader.rebalances for reader in readers], "somebody had to rebalance")
         for reader in readers:
             reader.stop()
@@ -170,7 +171,6 @@ class Rolling(ChaosTest):
             self.assertGreater(watch.rounds, self.ROUNDS)
         self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "rolling restart")
         bounds.within(STALL_MS, max(pause for pause, _ in paused), "rolling restart: the longest pause, ms")
-        bounds.within(MS_PER_MEGABYTE, 1e9 / max(rate, 1), "rolling restart: ms for each acknowledged MB")
 
     def restart_one(self, broker, topics, groups):
         for topic in topics:
