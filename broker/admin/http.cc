@@ -52,6 +52,13 @@ struct GrowingBody {
   };
 };
 
+// A server has to accept a whole URL as the target (RFC 9112, section 3.2.2).
+std::string_view OriginForm(std::string_view target) {
+  if (!target.starts_with("http://") && !target.starts_with("https://")) return target;
+  const std::size_t path = target.find('/', target.find("//") + 2);
+  return path == std::string_view::npos ? "/" : target.substr(path);
+}
+
 class Server;
 
 struct Client {
@@ -239,7 +246,8 @@ void HttpSession::Parse() {
     return Refuse(413, fmt::format("the body is larger than {} MiB\n",
                                    server_->options().body_bytes_max >> 20));
   }
-  if (error && error != http::error::need_more) return End();
+  if (error && error != http::error::need_more)
+    return Refuse(400, fmt::format("the request is not valid HTTP: {}\n", error.message()));
   if (parser_->is_done()) return OnRequest();
   // The parser has no limit of its own for the line before a chunk.
   if (unparsed_.size() > kHeaderBytesMax) return End();
@@ -281,7 +289,7 @@ void HttpSession::OnRequest() {
   place.loop->Cancel(deadline_);
   const auto& request = parser_->get();
   HttpRequest asked{.method = request.method_string(),
-                    .target = request.target(),
+                    .target = OriginForm(request.target()),
                     .from_this_machine = client_.on_this_machine,
                     .body = request.body(),
                     .address = client_.address,

@@ -100,10 +100,19 @@ TEST_F(HttpTest, PassesOnHeadersAndBodiesOfRequestsThatComeTogether) {
   EXPECT_TRUE(client.Receive().contains("Location: there\r\n"));
 }
 
+TEST_F(HttpTest, TakesAWholeUrlAsTheTarget) {
+  Open();
+  net::SocketClient client(server->port());
+  client.Send("GET http://x:9644/readyz?verbose HTTP/1.1\r\nHost: x\r\n\r\n");
+  ASSERT_TRUE(Until([&] { return !client.Receive().empty(); }));
+  EXPECT_EQ(last, "GET /readyz?verbose");
+}
+
 TEST_F(HttpTest, EndsWhatIsNotHttpOrTooLong) {
   Open();
   net::SocketClient noise(server->port());
   noise.Send(std::string("\x00\x00\x00\x05hello\r\n\r\n", 13));
+  EXPECT_TRUE(Until([&] { return noise.Receive().starts_with("HTTP/1.1 400 "); }));
   EXPECT_TRUE(Until([&] { return noise.Closed(); }));
   net::SocketClient chunk(server->port());
   chunk.Send("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1;" + std::string(40'000, 'x'));
