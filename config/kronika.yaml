@@ -115,6 +115,11 @@ data_dir: /var/lib/kronika
 # existing one keeps its number. (integer; auto, 0, or a power of two from 2 to 64)
 # shards: auto
 
+# Number of cores that are reserved for this broker, such as a pod's CPU request. A new data
+# directory chooses its shards by no more than these. With 0, all usable cores count. (integer; 0 to
+# 4096)
+# reserved_cores: 0
+
 # Ports that may accept connections from other machines without encryption or authentication. The
 # word listeners allows all ports but peer; admin and registry then admit without a login only those
 # whom a Kafka listener does. (list; true, false, or names of listeners, peer, admin, registry,

@@ -247,6 +247,10 @@ constexpr OptionDefinition kTable[] = {
      "at the next start. With auto, a new data directory chooses by cores, memory and free disk "
      "space, and an existing one keeps its number.",
      &SetShards},
+    {"reserved_cores", "integer", "0", "0 to 4096",
+     "Number of cores that are reserved for this broker, such as a pod's CPU request. A new data "
+     "directory chooses its shards by no more than these. With 0, all usable cores count.",
+     [](Options& o, std::string_view text) { return SetCount(o.reserved_cores, text, {0, 4096}); }},
     {"allow_insecure", "list", "false",
      "true, false, or names of listeners, peer, admin, registry, listeners",
      "Ports that may accept connections from other machines without encryption or authentication. "
@@ -478,7 +482,7 @@ constexpr OptionDefinition kTable[] = {
        return SetConfigs(o.broker_defaults, text, metadata::BrokerConfigs());
      }},
 };
-static_assert(std::size(kTable) == 82);
+static_assert(std::size(kTable) == 83);
 
 }  // namespace
 

@@ -125,6 +125,7 @@ struct Options {
   std::uint64_t tail_cache_bytes = 0;
   std::uint64_t disk_reserve_bytes = 0;
   std::optional<std::uint32_t> workers;  // none: by the number of cores
+  std::uint32_t reserved_cores = 0;      // 0: not known
   std::optional<std::uint32_t> shards;   // none: as the data directory has them, or chooses them
   bool allow_insecure = false;           // on every port
   // Names of listeners, "peer", "admin", "registry" and "listeners".

@@ -13,6 +13,8 @@
 #include "cmd/daemon/memory.h"
 #include "cmd/daemon/process/cores.h"
 #include "config/memory_budget.h"
+#include "raft/wire/links.h"
+#include "wal/journal/journal_files.h"
 
 namespace kronika::cmd {
 namespace {
@@ -45,11 +47,28 @@ HostResources MeasureHost(const config::Options& options) {
   KRONIKA_CHECK(failed == 0, "it fails only for invalid arguments");
   const std::string& journal_dir = options.journal_device.dir;
   const auto free_bytes = FreeBytesNear(journal_dir.empty() ? options.data_dir : journal_dir);
-  return {.cores = UsableCores(),
+  return {.cores = options.reserved_cores > 0 ? std::min(options.reserved_cores, UsableCores())
+                                              : UsableCores(),
           .memory_budget_bytes = config::DivideMemory(options, UsableMemory()).total,
           .journal_disk_free_bytes = free_bytes.value_or(0),
           .descriptors = descriptors.rlim_max,
           .disk_problem = free_bytes ? "" : free_bytes.error().text};
+}
+
+std::uint32_t ExpectedShards(const config::Options& options) {
+  const std::string& journal_dir = options.journal_device.dir;
+  const std::filesystem::path root = journal_dir.empty() ? options.data_dir : journal_dir;
+  std::optional<std::uint32_t> present;
+  std::error_code error;  // the start reports it later
+  for (std::filesystem::directory_iterator at(root / wal::JournalOptions().folder, error), end;
+       at != end; at.increment(error)) {
+    const std::string name = at->path().filename();
+    const auto folder = wal::ParseJournalFolderName(name);
+    if (folder ? folder->shard <= raft::kSlots : wal::ParseJournalFileName(name).has_value())
+      present = std::max(present.value_or(0), folder ? folder->shard : 0);
+  }
+  if (present || options.shards) return std::max(present.value_or(0), options.shards.value_or(0));
+  return ChooseShards(options, MeasureHost(options)).shards;
 }
 
 ShardChoice ChooseShards(const config::Options& options, const HostResources& host) {

@@ -25,6 +25,8 @@ struct ShardChoice {
 
 // Reads files. A directory that is missing counts with the disk of its nearest parent.
 HostResources MeasureHost(const config::Options& options);
+// Reads files. The most that this start will run: a change of the number may be refused.
+std::uint32_t ExpectedShards(const config::Options& options);
 // Pure.
 ShardChoice ChooseShards(const config::Options& options, const HostResources& host);
 

@@ -16,6 +16,7 @@
 #include "cmd/daemon/node_file.h"
 #include "cmd/daemon/process/descriptors.h"
 #include "cmd/daemon/process/signals.h"
+#include "cmd/daemon/shard_count.h"
 #include "config/kafka_settings.h"
 
 namespace kronika::cmd {
@@ -50,17 +51,14 @@ void LogFirstLine(Log& log, const config::Options& options) {
 
 constexpr std::size_t kDescriptorsUsual = 1024;
 
-// For their journals, two loops and links to a few peers. A count that is chosen by itself leaves
-// enough in the part of the limit that is not shared out.
-std::size_t DescriptorsOfShards(const config::Options& options) {
+// Each shard has a journal, two loops and links to a few peers. Each loop opens each directory, in
+// which a few removed files are still being truncated.
+std::size_t DescriptorsOfShardsAndDirs(const config::Options& options) {
   constexpr std::size_t kBesideJournal = 36;
-  return options.shards.value_or(0) * (options.journal_files + kBesideJournal);
-}
-
-// Each loop opens each directory, and a few removed files are still being truncated.
-std::size_t DescriptorsOfFurtherDirs(const config::Options& options) {
   constexpr std::size_t kPerDirectory = 32;
-  return options.data_dirs.paths.size() * (options.shards.value_or(0) + kPerDirectory);
+  const std::size_t shards = ExpectedShards(options);
+  return (shards * (options.journal_files + kBesideJournal)) +
+         (options.data_dirs.paths.size() * (shards + kPerDirectory));
 }
 
 // The process's descriptors, shared out. A limit that cannot be read is taken for the usual one.
@@ -69,8 +67,8 @@ DescriptorShares TakeDescriptors(Log& log, const config::Options& options) {
   if (!limit)
     log.Warn("{}; assuming a limit of {} open files", limit.error().Describe(), kDescriptorsUsual);
   const std::size_t now = limit ? limit->now : kDescriptorsUsual;
-  const auto shares = ShareDescriptors(now, options.journal_files + DescriptorsOfShards(options) +
-                                                DescriptorsOfFurtherDirs(options));
+  const auto shares =
+      ShareDescriptors(now, options.journal_files + DescriptorsOfShardsAndDirs(options));
   log.Info(
       "the open file limit is {} ({} at startup): {} for client connections, {} for segment files",
       now, limit ? limit->before : now, shares.clients, shares.segment_files);

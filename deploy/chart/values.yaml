@@ -75,6 +75,7 @@ stopWaitSeconds: 300
 dnsCacheSeconds: 35
 
 # A broker's memory budget is three quarters of limits.memory, or of the node's memory if there is no limit (docs/reference/hosts.md).
+# A new broker chooses its shards by requests.cpu: none below 8.
 resources:
   requests:
     cpu: 500m

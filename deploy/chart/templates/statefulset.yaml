@@ -117,6 +117,9 @@ spec:
           env: {{- include "kronika.environment" . | nindent 12 }}
             - {name: KRONIKA_BROKERS, value: "$(POD_NAME).$(DOMAIN):9093"}
             - {name: KRONIKA_ADMIN, value: "$(POD_NAME).$(DOMAIN):9644"}
+            {{- if and ((.Values.resources).requests).cpu (not (hasKey (.Values.config | default dict) "reserved_cores")) }}
+            - {name: KRONIKA_RESERVED_CORES, valueFrom: {resourceFieldRef: {resource: requests.cpu}}}
+            {{- end }}
             {{- include "kronika.extraEnv" . | nindent 12 }}
           ports:
             - {name: kafka, containerPort: 9094}

@@ -7,6 +7,7 @@ A StatefulSet's pod runs on the network's host of its DNS name, and a job's on C
 import base64
 import contextlib
 import functools
+import math
 import os
 import re
 import threading
@@ -62,7 +63,10 @@ class Pod:
         assert container["image"] == self._kubelet.image.name
         environment = {"KUBERNETES_SERVICE_HOST": self._control.address, "KUBERNETES_SERVICE_PORT": PORT}
         for each in container["env"]:
-            if "valueFrom" in each:
+            if "resourceFieldRef" in each.get("valueFrom", {}):
+                cores = str(functools.reduce(dict.get, each["valueFrom"]["resourceFieldRef"]["resource"].split("."), container["resources"]))
+                value = str(math.ceil(float(cores.replace("m", "e-3"))))
+            elif "valueFrom" in each:
                 value = functools.reduce(dict.get, each["valueFrom"]["fieldRef"]["fieldPath"].split("."), self._description)
             else:
                 value = re.sub(r"\$\((\w+)\)", lambda found: environment[found[1]], each["value"])

@@ -3,7 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <string>
+
+#include "tests/unit/base/files_world.h"
 
 namespace kronika::cmd::shard_count_test {
 namespace {
@@ -52,6 +55,23 @@ TEST_F(ChooseShardsTest, ADeviceOfTheJournalsOwnNeedsLessRoom) {
   EXPECT_EQ(ChooseShards(options_, host_).shards, 0U);
   options_.journal_device.dir = "/wal";
   EXPECT_EQ(ChooseShards(options_, host_).shards, 8U);
+}
+
+TEST_F(ChooseShardsTest, ReservedCoresCountInPlaceOfTheHosts) {
+  options_.reserved_cores = 1;
+  EXPECT_EQ(MeasureHost(options_).cores, 1U);
+}
+
+TEST_F(ChooseShardsTest, DescriptorsAreSetAsideForTheShardsThatADirectoryHas) {
+  const TemporaryFolder data;
+  options_.data_dir = data.path();
+  options_.reserved_cores = 1;
+  EXPECT_EQ(ExpectedShards(options_), 0U);
+  for (const char* folder : {"1-0", "1-7", "1-8"})
+    std::filesystem::create_directories(std::filesystem::path(data.path()) / "journal" / folder);
+  EXPECT_EQ(ExpectedShards(options_), 8U);
+  options_.shards = 16;
+  EXPECT_EQ(ExpectedShards(options_), 16U);
 }
 
 TEST_F(ChooseShardsTest, OnlySocketsGetShards) {
