@@ -7,8 +7,7 @@ kronika_library(kronika_base
 kronika_sources(kronika_base
   error.cc check.cc loop.cc scope.cc mailbox.cc ids.cc buffer.cc rng.cc log.cc crc32c.cc planted.cc crypto/siphash.cc crypto/scram.cc crypto/secret.cc
   disk/error_policy.cc disk/lock_file.cc disk/files.cc disk/read_file.cc net/host_addresses.cc net/host_port.cc net/frame_reader.cc net/kept_block.cc
-  text/utf8.cc text/base64.cc text/re2_syntax.cc text/query.cc text/normal_path.cc limits/shared_limit.cc
-  limits/shared_bytes.cc)
+  text/utf8.cc text/base64.cc text/re2_syntax.cc text/query.cc text/normal_path.cc limits/shared_limit.cc)
 
 # Certificates and TLS contexts.
 kronika_sources(kronika_base UNIT tls_and_s3

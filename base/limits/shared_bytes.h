@@ -7,8 +7,7 @@
 // 3. Loops that borrow at the same moment may each exceed the budget by what they take in one step.
 // 4. No loop wakes another: one that waits checks again after kRetryPause. Their clocks have one
 //    origin.
-// 5. What a loop has borrowed stops counting for the others while that loop is stalled, as with a
-//    SharedLimit. They may then borrow as much again.
+// 5. A loop that stalls keeps what it has borrowed, so the budget holds.
 #pragma once
 
 #include <algorithm>
@@ -16,9 +15,8 @@
 #include <chrono>
 #include <cstddef>
 #include <memory>
-#include <vector>
+#include <utility>
 
-#include "base/locked.h"
 #include "base/loop.h"
 
 namespace kronika {
@@ -34,16 +32,9 @@ class SharedBytes {
  private:
   friend class LoopBytes;
   static constexpr std::size_t kDividedPart = 8;
-  struct Loan {
-    std::atomic<std::size_t> bytes = 0;
-    std::atomic<Instant> counts_until = Instant();
-  };
   struct Common {
-    void Count(Loan& loan, std::size_t bytes) { borrowed += bytes - loan.bytes.exchange(bytes); }
-
-    std::atomic<std::size_t> borrowed = 0;  // the sum of the loans
+    std::atomic<std::size_t> borrowed = 0;
     std::atomic<Instant> awaited_until = Instant();
-    Locked<std::vector<Loan*>> loans;
   };
 
   std::size_t bytes_max_;
@@ -57,20 +48,21 @@ class LoopBytes {
  public:
   static constexpr Duration kRetryPause = std::chrono::milliseconds(10);
 
-  // It may outlive `loop` if it only gives bytes back.
-  LoopBytes(const Loop& loop, SharedBytes budget);
-  ~LoopBytes();
+  explicit LoopBytes(SharedBytes budget) : budget_(std::move(budget)) {}
+  ~LoopBytes() { Set(0); }
   LoopBytes(const LoopBytes&) = delete;
   LoopBytes& operator=(const LoopBytes&) = delete;
 
   // Also beyond the limit. Within its own part a loop writes nothing that others read.
-  void Set(std::size_t bytes);
-  // To be called about once a second while bytes are borrowed, or this loop counts as stalled.
-  void Renew();
+  void Set(std::size_t bytes) {
+    const std::size_t before = borrowed();
+    held_ = bytes;
+    if (borrowed() != before) budget_.common_->borrowed += borrowed() - before;
+  }
 
   std::size_t held() const { return held_; }
   std::size_t borrowed() const { return held_ - std::min(held_, budget_.own_bytes_); }
-  std::size_t BorrowedByOthers() const;
+  std::size_t BorrowedByOthers() const { return budget_.common_->borrowed - borrowed(); }
   // The most that this loop may hold now.
   std::size_t Limit() const {
     const std::size_t common = budget_.common_bytes_;
@@ -88,14 +80,9 @@ class LoopBytes {
   }
 
  private:
-  void ForgetStalledLoops() const;
-
-  const Loop& loop_;
   const SharedBytes budget_;
-  SharedBytes::Loan loan_;
   std::size_t held_ = 0;
   Instant noted_until_;
-  mutable Instant next_stall_check_;
 };
 
 }  // namespace kronika

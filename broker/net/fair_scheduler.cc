@@ -8,10 +8,25 @@ namespace kronika::broker::net {
 
 FairScheduler::Principal FairScheduler::Join(const std::string& name) {
   Principal& principal = principals_[name];
-  if (principal == nullptr)
-    principal = std::make_shared<PrincipalUsage>(PrincipalUsage{.name = name});
+  if (principal == nullptr) {
+    principal = std::make_shared<PrincipalUsage>(
+        PrincipalUsage{.name = name, .reserve_bytes = ReserveOf(name)});
+  }
   ++principal->connections;
   return principal;
+}
+
+SharedCount FairScheduler::ReserveOf(const std::string& name) {
+  return reserves_->With([&](Reserves& all) {
+    if (all.by_principal.size() > all.sweep_at) {
+      std::erase_if(all.by_principal, [](const auto& each) { return each.second.expired(); });
+      all.sweep_at = 2 * all.by_principal.size();
+    }
+    SharedCount::weak_type& known = all.by_principal[name];
+    SharedCount count = known.lock();
+    if (!count) known = count = std::make_shared<std::atomic<std::size_t>>();
+    return count;
+  });
 }
 
 void FairScheduler::Leave(PrincipalUsage& principal) {

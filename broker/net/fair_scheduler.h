@@ -11,6 +11,7 @@
 // Source: Shreedhar and Varghese, "Efficient Fair Queuing Using Deficit Round Robin".
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <map>
 #include <memory>
@@ -22,14 +23,16 @@
 
 namespace kronika::broker::net {
 
-// What the connections of one principal use together.
+using SharedCount = std::shared_ptr<std::atomic<std::size_t>>;
+
+// What the connections of one principal on one loop use together.
 struct PrincipalUsage {
   std::string name;
   std::size_t connections = 0;
   Duration loop_time{};  // that no round has covered yet
   std::deque<Thunk> waiting = {};
   bool round_posted = false;
-  std::size_t reserve_bytes = 0;  // see request_memory.h
+  SharedCount reserve_bytes;  // on all loops; see request_memory.h
   ProduceWindow produce_window = {};
 };
 
@@ -45,7 +48,10 @@ class FairScheduler {
       : produce_delay_max_(produce_delay_max), scope_(loop) {}
   // For another loop of the same broker.
   FairScheduler(Loop& loop, const FairScheduler& main)
-      : produce_delay_max_(main.produce_delay_max_), producers_(main.producers_), scope_(loop) {}
+      : produce_delay_max_(main.produce_delay_max_),
+        producers_(main.producers_),
+        reserves_(main.reserves_),
+        scope_(loop) {}
 
   // Each connection calls both once.
   Principal Join(const std::string& name);
@@ -73,12 +79,19 @@ class FairScheduler {
     Instant several_until;
   };
 
+  struct Reserves {
+    std::map<std::string, SharedCount::weak_type> by_principal;
+    std::size_t sweep_at = 0;  // that size
+  };
+
+  SharedCount ReserveOf(const std::string& name);
   void PostRound(const Principal& principal);
   void BeginRound(const Principal& principal);
 
   std::map<std::string, Principal> principals_;
   const Duration produce_delay_max_;
   const std::shared_ptr<Locked<Producers>> producers_ = std::make_shared<Locked<Producers>>();
+  const std::shared_ptr<Locked<Reserves>> reserves_ = std::make_shared<Locked<Reserves>>();
   bool several_produce_ = false;
   std::uint64_t waits_ = 0;
   Scope scope_;

@@ -22,8 +22,7 @@ std::size_t BlockBytesOf(const Slices& slices) {
 }  // namespace
 
 FetchMemory::FetchMemory(Loop& loop, const FetchBudget& budget)
-    : loop_(loop),
-      pools_{Pool(loop, budget.quick), Pool(loop, budget.slow), Pool(loop, budget.fresh)} {}
+    : loop_(loop), pools_{Pool(budget.quick), Pool(budget.slow), Pool(budget.fresh)} {}
 
 FetchMemoryStats FetchMemory::stats() const {
   FetchMemoryStats out{.closed = closed_};
@@ -67,7 +66,6 @@ void FetchMemory::WatchWhileBorrowed(Pool& pool) {
   if (std::exchange(pool.is_watched, true)) return;
   loop_.RunAfter(kStallCheckInterval, [self = shared_from_this(), &pool] {
     pool.is_watched = false;
-    pool.bytes.Renew();
     while (pool.bytes.IsAwaited(self->loop_.Now()) && self->CloseStalled(pool)) {
       if (!pool.is_full()) break;
     }

@@ -70,7 +70,7 @@ class FetchMemory : public std::enable_shared_from_this<FetchMemory> {
   using Waiting = std::multimap<std::uint64_t, FetchLease*>;  // by rank
   using Sending = std::list<FetchLease*>;                     // the longest without progress first
   struct Pool {
-    Pool(const Loop& loop, const SharedBytes& budget) : bytes(loop, budget) {}
+    explicit Pool(const SharedBytes& budget) : bytes(budget) {}
     bool is_full() const { return bytes.held() >= bytes.Limit(); }
     // With what other loops have borrowed.
     std::size_t Used() const { return bytes.held() + bytes.BorrowedByOthers(); }

@@ -16,15 +16,11 @@ namespace {
 // look that is late, since the process stood still, comes before what was sent meanwhile is read.
 constexpr int kLooks = 10;
 constexpr std::size_t kSilentShare = 16;
-constexpr std::size_t kReserveSharesOfALoopMin = 4;
 }  // namespace
 
-void RequestMemory::ShareAmong(std::size_t loops, const SharedBytes& budget,
-                               std::weak_ptr<SharedLimit> excess) {
-  charged_.emplace(*loop_, budget);
-  options_.reserve_bytes /= loops;
-  reserve_share_bytes_ =
-      std::min(reserve_share_bytes_, options_.reserve_bytes / kReserveSharesOfALoopMin);
+void RequestMemory::Share(const Shared& shared, std::weak_ptr<SharedLimit> excess) {
+  charged_.emplace(shared.budget);
+  reserve_used_by_all_ = shared.reserve_used;
   excess_ = std::move(excess);
 }
 
@@ -63,7 +59,7 @@ void RequestMemory::Serve() {
   while (!waiting_.empty()) {
     RequestAccount& next = *waiting_.front();
     if (!Fits(next, next.wanted_)) {
-      const bool has_exceeded = (excess_.expired() || OwnsExcess()) && IsExceeded();
+      const bool has_exceeded = MayExceed() && IsExceeded();
       if (exceeding_ != nullptr || has_exceeded || !TakeExcess()) return ServeAgainSoon();
       exceeding_ = &next;
     }
@@ -90,7 +86,7 @@ bool RequestMemory::OwnsExcess() const {
 
 // A refusal puts this loop in line, so that one with a steady backlog cannot keep the right.
 bool RequestMemory::TakeExcess() {
-  return excess_.expired() || OwnsExcess() || excess_.lock()->TryTake({.jobs = 1}, {.jobs = 1});
+  return MayExceed() || excess_.lock()->TryTake({.jobs = 1}, {.jobs = 1});
 }
 
 void RequestMemory::ReturnExcess() {
@@ -117,7 +113,6 @@ void RequestMemory::Arm() {
 // waiting as well.
 void RequestMemory::Look() {
   armed_ = false;
-  charged_->Renew();
   // Other connections may have given a part of the reserve back.
   for (RequestAccount* account : Accounts(waiting_)) account->GiveFromReserve(account->wanted_);
   if (Pressed()) TellOtherLoops();
@@ -177,7 +172,7 @@ void RequestMemory::Close(RequestAccount& account) {
       "were waiting for memory (queued.max.request.bytes: {})",
       Plural(account.arrived_, "byte"),
       account.silent_looks_ * options_.silence_max / kLooks / std::chrono::seconds(1),
-      Plural(account.holding_.begun, "byte"), configured_bytes_);
+      Plural(account.holding_.begun, "byte"), options_.bytes_max + options_.reserve_bytes);
   log_->Warn("closed connection {} from {}: {}", peer.id, peer.address, why);
   account.holder_->OnSilent(why);
 }
@@ -225,8 +220,10 @@ void RequestAccount::Give(std::size_t room) {
 bool RequestAccount::GiveFromReserve(std::size_t room) {
   if (principal_ == nullptr) return false;
   const std::size_t reserve = memory_->options_.reserve_bytes;
-  room = std::min({room, reserve - memory_->reserve_used_,
-                   memory_->reserve_share_bytes_ - principal_->reserve_bytes});
+  const std::size_t share = reserve / RequestMemory::kReserveShares;
+  // Loops that take at the same moment may have exceeded either.
+  room = std::min({room, reserve - std::min(reserve, memory_->reserve_used_by_all_->load()),
+                   share - std::min(share, principal_->reserve_bytes->load())});
   if (room == 0) return false;
   SetFromReserve(from_reserve_ + room);
   Give(room);
@@ -234,9 +231,10 @@ bool RequestAccount::GiveFromReserve(std::size_t room) {
 }
 
 void RequestAccount::SetFromReserve(std::size_t bytes) {
-  memory_->reserve_used_ = memory_->reserve_used_ - from_reserve_ + bytes;
-  principal_->reserve_bytes = principal_->reserve_bytes - from_reserve_ + bytes;
-  from_reserve_ = bytes;
+  const std::size_t change = bytes - std::exchange(from_reserve_, bytes);
+  memory_->reserve_used_ += change;
+  *memory_->reserve_used_by_all_ += change;
+  *principal_->reserve_bytes += change;
 }
 
 void RequestAccount::Received(std::size_t count) {

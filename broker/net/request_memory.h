@@ -24,7 +24,7 @@
 // 6. Beside that budget there is a reserve, of which each principal may hold a sixteenth. A
 //    connection that would have to wait takes its room from there. So one principal's requests
 //    cannot keep out the smaller requests of the others.
-// 7. Network loops share the budget (base/limits/shared_bytes.h), and divide the reserve. The right
+// 7. Network loops share the budget (base/limits/shared_bytes.h) and the reserve. The right
 //    to exceed the budget is with one loop at a time. To a loop that has borrowed bytes or has that
 //    right, those who wait in another loop count as others in invariants 4 and 5.
 // Source: the idea of a pool for all sockets, KIP-72.
@@ -70,12 +70,18 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
  public:
   static constexpr std::size_t kRoomBytesMax = 1024 * 1024;
 
+  // What the loops of a broker have in common. Any thread; copies refer to the same bytes.
+  struct Shared {
+    SharedBytes budget;
+    SharedCount reserve_used = std::make_shared<std::atomic<std::size_t>>();
+  };
+
   // Made by make_shared. `loop` and `log` outlive every connection.
   RequestMemory(Loop* loop, Log* log, RequestMemoryOptions options)
       : loop_(loop), log_(log), options_(options) {}
 
   // Before the first connection. `excess` is this loop's handle to the right of invariant 7.
-  void ShareAmong(std::size_t loops, const SharedBytes& budget, std::weak_ptr<SharedLimit> excess);
+  void Share(const Shared& shared, std::weak_ptr<SharedLimit> excess);
 
   RequestMemoryStats stats() const;
 
@@ -93,6 +99,8 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
   void Serve();
   void ServeAgainSoon();
   bool OwnsExcess() const;
+  // A single loop always has that right.
+  bool MayExceed() const { return excess_.expired() || OwnsExcess(); }
   bool TakeExcess();
   void ReturnExcess();
   bool IsDeadlocked() const;
@@ -105,15 +113,14 @@ class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
 
   Loop* const loop_;
   Log* const log_;
-  RequestMemoryOptions options_;  // with this loop's part of the reserve
-  const std::size_t configured_bytes_ = options_.bytes_max + options_.reserve_bytes;
+  const RequestMemoryOptions options_;
   Accounts others_;
   Accounts waiting_;                     // who asked first in front
   RequestAccount* exceeding_ = nullptr;  // the one of invariant 2
   std::weak_ptr<SharedLimit> excess_;
-  std::size_t reserve_share_bytes_ = options_.reserve_bytes / kReserveShares;  // of a principal
-  std::optional<LoopBytes> charged_{std::in_place, *loop_, SharedBytes(options_.bytes_max)};
+  std::optional<LoopBytes> charged_{std::in_place, SharedBytes(options_.bytes_max)};
   std::size_t reserve_used_ = 0;
+  SharedCount reserve_used_by_all_ = std::make_shared<std::atomic<std::size_t>>();
   std::uint64_t waits_ = 0;
   std::uint64_t waits_seen_ = 0;  // by the last Look()
   std::uint64_t closed_ = 0;

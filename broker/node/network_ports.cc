@@ -38,8 +38,8 @@ void ClientLoad::Add(const ClientLoad& other) {
 
 // Made on the main loop; afterwards on its network loop.
 struct NetworkPorts::Port {
-  Port(const Environment& main, std::size_t position, AsioLoop& loop, const SharedBytes& budget,
-       const SharedUsage& usage)
+  Port(const Environment& main, std::size_t position, AsioLoop& loop,
+       const net::RequestMemory::Shared& budget, const SharedUsage& usage)
       : sink(main.network.SinkOf(position)),
         excess(std::make_shared<SharedLimit>(loop, usage)),
         memory(std::make_shared<net::RequestMemory>(&loop, &main.log, main.memory_options)),
@@ -50,7 +50,7 @@ struct NetworkPorts::Port {
                      .memory = memory,
                      .times = times,
                      .scheduler = scheduler}) {
-    memory->ShareAmong(1 + main.network.size(), budget, excess);
+    memory->Share(budget, excess);
   }
 
   NetworkReport TakeReport() {
@@ -72,9 +72,9 @@ NetworkPorts::NetworkPorts(Environment environment)
     : environment_(std::move(environment)), loads_(environment_.network.size()) {
   const SharedUsage usage = SharedUsage::ForSeveralLoops();
   main_excess_ = std::make_shared<SharedLimit>(environment_.loop, usage);
-  const std::size_t loops = 1 + loads_.size();
-  const SharedBytes budget(environment_.memory_options.bytes_max, loops);
-  environment_.memory.ShareAmong(loops, budget, main_excess_);
+  const net::RequestMemory::Shared budget{
+      SharedBytes(environment_.memory_options.bytes_max, 1 + loads_.size())};
+  environment_.memory.Share(budget, main_excess_);
   for (std::size_t i = 0; i < loads_.size(); ++i)
     ports_.push_back(
         std::make_unique<Port>(environment_, i, environment_.loop_at(i), budget, usage));

@@ -158,6 +158,13 @@ TEST_F(Principals, OneThatFillsTheMemoryKeepsNoOtherOut) {
   EXPECT_EQ(memory_->stats().charged, 0U);
 }
 
+TEST_F(Principals, APrincipalHasOneShareOfTheReserveOnAllLoops) {
+  FairScheduler other_loop(loop_, fair_);
+  const FairScheduler::Principal here = fair_.Join("a");
+  EXPECT_EQ(other_loop.Join("a")->reserve_bytes, here->reserve_bytes);
+  EXPECT_NE(other_loop.Join("b")->reserve_bytes, here->reserve_bytes);
+}
+
 TEST_F(Principals, APausedConnectionIsNotTakenForSilent) {
   const std::string begun = Framed(AsProduce(std::string(kMemory, 'x'))).substr(0, kMemory - 1);
   Tenant& paused = Connect("a");

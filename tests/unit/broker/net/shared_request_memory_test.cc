@@ -10,8 +10,8 @@ namespace {
 class SharedRequestMemoryTest : public RequestMemoryTest {
  protected:
   void SetUp() override {
-    memory->ShareAmong(2, budget, first_excess);
-    second->ShareAmong(2, budget, second_excess);
+    memory->Share(shared, first_excess);
+    second->Share(shared, second_excess);
   }
   Client& SendToSecond(std::size_t frame_bytes) {
     Client& client = *clients.emplace_back(std::make_unique<Client>(clients.size(), second));
@@ -26,7 +26,7 @@ class SharedRequestMemoryTest : public RequestMemoryTest {
     }
   }
 
-  const SharedBytes budget{8 * kMiB, 2};
+  const RequestMemory::Shared shared{SharedBytes(8 * kMiB, 2)};
   const SharedUsage usage = SharedUsage::ForSeveralLoops();
   const std::shared_ptr<SharedLimit> first_excess = std::make_shared<SharedLimit>(loop, usage);
   const std::shared_ptr<SharedLimit> second_excess = std::make_shared<SharedLimit>(loop, usage);
@@ -54,14 +54,6 @@ TEST_F(SharedRequestMemoryTest, OneLoopAtATimeExceedsTheBudget) {
   EXPECT_EQ(ahead.sink.requests.size(), 1U);
   EXPECT_EQ(behind.sink.requests.size(), 1U);
   EXPECT_EQ(first_excess->Total().jobs, 0U);
-}
-
-TEST_F(SharedRequestMemoryTest, ALoopThatRunsKeepsItsLoan) {
-  RequestAccount parked(memory, nullptr);
-  parked.Settle({.unanswered = 7 * kMiB});
-  const LoopBytes other(loop, budget);
-  SendFor(seconds(20));
-  EXPECT_EQ(other.Limit(), kMiB);
 }
 
 TEST_F(SharedRequestMemoryTest, ASilentClientIsClosedOnlyIfAnotherLoopWaits) {
