@@ -70,6 +70,7 @@ class Mailbox : public std::enable_shared_from_this<Mailbox> {
   // The other loop is stalled. Open questions fail with `why`, and so do new ones until Resume().
   void Suspend(const Error& why);
   void Resume() { suspension_.reset(); }
+  bool is_direct() const { return loop_ == nullptr; }
   bool suspended() const { return suspension_.has_value(); }
 
   // The owner closes both ends before it destroys what their messages use, or either loop.
@@ -102,7 +103,6 @@ class Mailbox : public std::enable_shared_from_this<Mailbox> {
   };
 
   Mailbox() = default;
-  bool is_direct() const { return loop_ == nullptr; }
   void Enqueue(Thunk message);
   void Flush();
   // `result` points to the Result<T> of the question; null if it will never be answered.

@@ -146,4 +146,18 @@ void Throttle::EndWait() {
   if (held_) std::exchange(held_, nullptr)();
 }
 
+RemoteWork::RemoteWork(const std::weak_ptr<Throttle>& throttle) {
+  const auto held = throttle.lock();
+  if (!held || held->budget(QuotaType::kRequest) == nullptr) return;
+  throttle_ = throttle;
+  precise_now_ = held->precise_now_;
+}
+
+std::function<void(Duration)> RemoteWork::ChargerOver(Mailbox& back) const {
+  if (!precise_now_) return nullptr;
+  return CallAcross(back, [weak = throttle_](Duration work) {
+    if (const auto throttle = weak.lock()) throttle->ChargeTime(work);
+  });
+}
+
 }  // namespace kronika::broker

@@ -19,6 +19,7 @@
 #include <functional>
 #include <memory>
 
+#include "base/mailbox.h"
 #include "broker/kafka/quota/client_quotas.h"
 #include "broker/net/request_sink.h"
 
@@ -69,6 +70,7 @@ class Throttle : public std::enable_shared_from_this<Throttle> {
   std::int32_t ThrottleTimeMs();
 
  private:
+  friend class RemoteWork;
   struct Applied {
     std::shared_ptr<QuotaBudget> budget;
     Instant paused_until;
@@ -98,6 +100,28 @@ class Throttle : public std::enable_shared_from_this<Throttle> {
   Thunk held_;
   bool client_gave_up_ = false;
   bool paused_ = false;  // and a timer runs
+};
+
+// Charges a connection for what its request makes another loop do. It is made on the connection's
+// loop, and used on the other one.
+class RemoteWork {
+ public:
+  // It charges nothing unless the connection has a request_percentage.
+  explicit RemoteWork(const std::weak_ptr<Throttle>& throttle = {});
+
+  // Runs `work`. `back` leads to the connection's loop; if that is this one, it is timed already.
+  void Run(Mailbox& back, const auto& work) const {
+    if (!precise_now_ || back.is_direct()) return work();
+    const Instant began = precise_now_();
+    work();
+    ChargerOver(back)(precise_now_() - began);
+  }
+  // For work that others time; null if nothing is charged.
+  std::function<void(Duration)> ChargerOver(Mailbox& back) const;
+
+ private:
+  std::weak_ptr<Throttle> throttle_;
+  std::function<Instant()> precise_now_;
 };
 
 // Charges its own lifetime as work.

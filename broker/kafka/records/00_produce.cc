@@ -197,9 +197,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     } else {
       out.time_limit = WriteTimeLimit(request.timeout_ms, has_local_write_);
     }
-    const auto throttle = context_.throttle.lock();
-    if (throttle && throttle->budget(metadata::QuotaType::kRequest) != nullptr)
-      out.throttle = context_.throttle;
+    out.work = RemoteWork(context_.throttle);
     return out;
   }
 

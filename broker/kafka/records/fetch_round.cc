@@ -80,9 +80,11 @@ void FetchRound::AskShard(const std::shared_ptr<Owner>& owner, ShardId shard, st
   rules.first_batch_whole = !lacks_memory_;
   using Outcomes = std::vector<ReadOutcome>;
   services_.shards[shard].Ask<Outcomes>(
-      [reads = std::move(reads), rules = std::move(rules)](ShardServices& there,
-                                                           Callback<Outcomes> answer) {
-        answer(ReadAtOnce(there, reads, rules));
+      [reads = std::move(reads), rules = std::move(rules), work = RemoteWork(context_.throttle)](
+          ShardServices& there, Callback<Outcomes> answer) {
+        Outcomes outcomes;
+        work.Run(there.asker, [&] { outcomes = ReadAtOnce(there, reads, rules); });
+        answer(std::move(outcomes));
       },
       [this, owner, shard](Result<Outcomes> outcomes) {
         if (is_abandoned_) return;

@@ -40,7 +40,9 @@ class ShardAppend : public std::enable_shared_from_this<ShardAppend> {
             batches_.size(), std::move(done))) {}
 
   void Start() {
-    for (std::size_t at = 0; at < batches_.size(); ++at) StartBatch(at);
+    rules_.work.Run(shard_.asker, [this] {
+      for (std::size_t at = 0; at < batches_.size(); ++at) StartBatch(at);
+    });
     if (rules_.time_limit) results_->LimitTo(*rules_.time_limit, shard_.loop);
   }
 
@@ -63,7 +65,7 @@ class ShardAppend : public std::enable_shared_from_this<ShardAppend> {
                          .from_client = true,
                          .timeout_ms = rules_.timeout_ms,
                          .connection = rules_.connection,
-                         .charge_work = WorkCharger(),
+                         .charge_work = rules_.work.ChargerOver(shard_.asker),
                          .expected_end = given.expected_end};
     append.follows_refusal = [this, at] {  // `done` keeps this object alive
       return shard_.refused_batches->FollowsRefusal(batches_[at].sent);
@@ -90,13 +92,6 @@ class ShardAppend : public std::enable_shared_from_this<ShardAppend> {
                                   done(answer.value_or(KafkaError::kCoordinatorNotAvailable));
                                 });
     };
-  }
-
-  ChargeWork WorkCharger() const {
-    if (!rules_.throttle) return nullptr;
-    return CallAcross(shard_.asker, [weak = *rules_.throttle](Duration work) {
-      if (const auto throttle = weak.lock()) throttle->ChargeTime(work);
-    });
   }
 
   void OnAppended(std::size_t at, AppendResult result) {

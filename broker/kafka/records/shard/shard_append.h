@@ -30,7 +30,7 @@ struct BatchToAppend {
   std::unique_ptr<AppendResult> refusal = nullptr;
 };
 
-// What the batches of a request have in common. The throttle is used only on the request's loop.
+// What the batches of a request have in common.
 struct AppendRules {
   Acks acks = Acks::kAll;
   std::int16_t version = 0;
@@ -38,7 +38,7 @@ struct AppendRules {
   std::optional<Duration> time_limit = std::nullopt;
   std::uint64_t connection = 0;
   std::string transactional_id = {};
-  std::optional<std::weak_ptr<Throttle>> throttle = std::nullopt;  // only under a request quota
+  RemoteWork work = RemoteWork();
 };
 
 // The results are in the order of `batches`, which is not empty.

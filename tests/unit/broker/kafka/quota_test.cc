@@ -228,6 +228,23 @@ TEST_F(Quotas, TimeIsChargedButPausesForASecondAtMost) {
   EXPECT_EQ(cluster_.Call(Producing(1), 9).throttle_time_ms, 0);
 }
 
+TEST_F(Quotas, TheTimeOfAShardIsChargedToo) {
+  Set(kRequest, 10);
+  const auto throttle =
+      std::make_shared<Throttle>(quotas_, cluster_.peer, [this] { return clock_; });
+  throttle->Identify("User:ANONYMOUS", "");
+  const auto [here, there] = Mailbox::Connect(cluster_.loop, cluster_.loop);
+  const auto tokens = [&] {
+    return throttle->budget(kRequest)->bucket().Tokens(cluster_.loop.Now());
+  };
+  RemoteWork(throttle).Run(*there, [this] { clock_ = clock_ + 1h; });
+  EXPECT_GT(tokens(), 0);
+  cluster_.scheduler.RunFor(1ms);
+  EXPECT_LT(tokens(), 0);
+  here->Close();
+  there->Close();
+}
+
 TEST_F(Quotas, MutationsAreRefusedWhileTheBudgetIsOverdrawn) {
   Set(kMutation, 1);
   EXPECT_EQ(Create(Creating("large", 15)), KafkaError::kNone);
