@@ -63,11 +63,21 @@ std::optional<Duration> DiskMonitor::Wait(const MonitoredCall& call, const Error
   return kDescriptorPause;
 }
 
-void DiskMonitor::AbandonBelow(const std::string& folder) {
+void DiskMonitor::MarkWaitingBelow(const std::string& folder, bool Waiting::* mark) {
   const std::string prefix = folder + "/";
   for (auto at = calls_->waiting.lower_bound(prefix);
        at != calls_->waiting.end() && at->first.starts_with(prefix); ++at)
-    at->second.abandoned = true;
+    at->second.*mark = true;
+}
+
+void DiskMonitor::AbandonBelow(const std::string& folder) {
+  MarkWaitingBelow(folder, &Waiting::abandoned);
+}
+
+void DiskMonitor::RecallFrom(const std::string& folder) {
+  MarkWaitingBelow(folder, &Waiting::recalled);
+  for (auto [at, end] = calls_->waiting.equal_range(folder); at != end; ++at)
+    at->second.recalled = true;
 }
 
 // Writes and syncs are judged apart, since the page cache takes writes while the device hangs.

@@ -65,6 +65,10 @@ class DiskMonitor {
   // The waiting calls below `folder` fail with kNotFound at their next turn. Otherwise they would
   // keep removed files open, and bring the folder back.
   void AbandonBelow(const std::string& folder);
+  // Those for `folder` and below it end at their next turn with an error that IsRecalled(), so that
+  // their caller can make them on another disk.
+  void RecallFrom(const std::string& folder);
+  static bool IsRecalled(const Error& error) { return error.text == kRecalled; }
 
   // For how long writes, or else syncs, have been open without one of them returning.
   Duration Stalled() const;
@@ -81,6 +85,8 @@ class DiskMonitor {
   Lifetime::Watch watch() const { return scope_.watch(); }
 
  private:
+  static constexpr std::string_view kRecalled = "the call was recalled while it waited";
+
   struct Lane {
     std::list<OpenCall> open;  // oldest first
     Instant returned_at;
@@ -89,6 +95,7 @@ class DiskMonitor {
   struct Waiting {
     bool for_room = false;
     bool abandoned = false;
+    bool recalled = false;
   };
   // Shared with the completions, which may outlive the monitor.
   struct Calls {
@@ -126,6 +133,7 @@ class DiskMonitor {
 
   template <class T, class Attempt>
   void Try(std::shared_ptr<Repeated<T, Attempt>> repeated);
+  void MarkWaitingBelow(const std::string& folder, bool Waiting::* mark);
   // The longest time for which the oldest write or sync has been open since `since` of its lane.
   Duration OpenSince(Instant Lane::* since) const;
   // `error` is null after a success.
@@ -169,6 +177,8 @@ void DiskMonitor::Try(std::shared_ptr<Repeated<T, Attempt>> repeated) {
     return finish(Fail(ErrorCode::kNotFound, "its directory was removed while the call waited",
                        *repeated->call.path));
   }
+  if (repeated->waiting && repeated->waiting->at->second.recalled)
+    return finish(Fail(ErrorCode::kBusy, std::string(kRecalled), *repeated->call.path));
   repeated->attempt(Watch<T>(repeated->call, [this, repeated, finish](Result<T> result) {
     const auto pause =
         result ? std::nullopt : Wait(repeated->call, result.error(), repeated->waiting);

@@ -15,11 +15,17 @@
 #include <utility>
 #include <vector>
 
+#include "base/disk/disk_monitor.h"
 #include "base/disk/files.h"
 #include "base/loop.h"
 #include "broker/model/data_dir.h"
 
 namespace kronika::broker {
+
+template <class T>
+bool WasRecalled(const Result<T>& result) {
+  return !result && DiskMonitor::IsRecalled(result.error());
+}
 
 // By the name of a file, the lowest position at which it has changed.
 using FolderChanges = std::map<std::string, std::uint64_t>;
@@ -42,7 +48,8 @@ class FolderAccess : public std::enable_shared_from_this<FolderAccess> {
 
   // These are for the calls. All but reads begin in WhenThawed(), and complete through Track().
   void WhenThawed(Thunk call);
-  // `at_end` runs before `done`, and also if the completion is dropped.
+  // `at_end` runs before `done`, and also if the completion is dropped, but not for a call that was
+  // recalled.
   template <class T>
   Done<T> Track(Thunk at_end, Done<T> done);
   // A read keeps it until it completes.
@@ -98,6 +105,7 @@ Done<T> FolderAccess::Track(Thunk at_end, Done<T> done) {
   return [call = std::make_unique<Call>(shared_from_this(), std::move(at_end)),
           done = std::move(done)](Result<T> result) mutable {
     if (!result && result.error().code == ErrorCode::kIo) call->access->is_disturbed_ = true;
+    if (WasRecalled(result)) call->at_end = nullptr;
     call.reset();
     done(std::move(result));
   };

@@ -19,8 +19,8 @@ class RoutedFile final : public File {
   void Write(std::uint64_t position, Slices slices, Durability durability,
              Done<void> done) override {
     Change(position, std::move(done),
-           [position, slices = std::move(slices), durability](File& file, Done<void> next) mutable {
-             file.Write(position, std::move(slices), durability, std::move(next));
+           [position, slices = std::move(slices), durability](File& file, Done<void> next) {
+             file.Write(position, slices, durability, std::move(next));
            });
   }
   void Truncate(std::uint64_t size, Done<void> done) override {
@@ -51,8 +51,14 @@ class RoutedFile final : public File {
           Thunk note = [access = access_.get(), path = handle_->path, position] {
             access->NoteWritten(*path, position);
           };
-          start(*handle_->file,
-                access_->Track<void>(std::move(note), lifetime_.Guard(std::move(done))));
+          const auto shared = std::make_shared<Start>(std::move(start));
+          auto ended = [this, position, shared, done = std::move(done)](Status status) mutable {
+            if (!WasRecalled(status)) return done(std::move(status));
+            access_->NoteWritten(*handle_->path, position);  // a part may have found room
+            Change(position, std::move(done), std::move(*shared));
+          };
+          (*shared)(*handle_->file,
+                    access_->Track<void>(std::move(note), lifetime_.Guard(std::move(ended))));
         }));
   }
 
@@ -115,13 +121,18 @@ void RoutedFiles::Route(const std::string& path, std::vector<std::string> rename
       done(Fail(ErrorCode::kNotFound, "its data directory is offline", path));
     });
   }
-  access->WhenThawed([this, &folder = *access, renamed = std::move(renamed),
+  access->WhenThawed([this, &folder = *access, path, renamed = std::move(renamed),
                       start = std::move(start), done = std::move(done)]() mutable {
-    Thunk note = [&folder, renamed = std::move(renamed)] {
+    Thunk note = [&folder, renamed] {
       for (const std::string& each : renamed) folder.NoteRenamed(each);
     };
     note();
-    start(*dirs_[folder.dir()], folder, folder.Track<T>(std::move(note), std::move(done)));
+    auto ended = [this, path = std::move(path), renamed = std::move(renamed), start,
+                  done = std::move(done)](Result<T> result) mutable {
+      if (!WasRecalled(result)) return done(std::move(result));
+      Route(path, std::move(renamed), std::move(done), std::move(start));
+    };
+    start(*dirs_[folder.dir()], folder, folder.Track<T>(std::move(note), std::move(ended)));
   });
 }
 

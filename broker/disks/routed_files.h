@@ -5,8 +5,10 @@
 // 1. The folders beside a partition's, such as that of an install, lie with it.
 // 2. A call for a folder whose directory is offline fails with kNotFound.
 // 3. The root itself lists as the sum of the online directories. Otherwise it is the first one's.
+// 4. A call that is recalled while it waits for room is made again, wherever its folder is by then.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -21,9 +23,16 @@ namespace kronika::broker {
 
 class RoutedFiles final : public Files {
  public:
+  // As DiskMonitor::RecallFrom(), in that directory.
+  using Recall = std::function<void(DataDirId, const std::string& folder)>;
+
   // `dirs` is by directory, with null for one that is offline. They outlive this object.
-  RoutedFiles(Loop& loop, std::vector<Files*> dirs, std::shared_ptr<Placements> placements)
-      : dirs_(std::move(dirs)), placements_(std::move(placements)), scope_(loop) {}
+  RoutedFiles(Loop& loop, std::vector<Files*> dirs, std::shared_ptr<Placements> placements,
+              Recall recall)
+      : dirs_(std::move(dirs)),
+        placements_(std::move(placements)),
+        recall_(std::move(recall)),
+        scope_(loop) {}
 
   const std::vector<Files*>& dirs() const { return dirs_; }
   const std::shared_ptr<Placements>& placements() const { return placements_; }
@@ -33,6 +42,7 @@ class RoutedFiles final : public Files {
   // None: the group is not bound.
   std::optional<DataDirId> DirOf(GroupId group) const;
   std::shared_ptr<FolderAccess> AccessTo(const std::string& folder);
+  void RecallWaiting(const std::string& folder) { recall_(AccessTo(folder)->dir(), folder); }
 
   void Open(std::string path, OpenOptions options, Done<std::unique_ptr<File>> done) override;
   void Create(std::string path, OpenOptions options, Done<std::unique_ptr<File>> done) override;
@@ -58,6 +68,7 @@ class RoutedFiles final : public Files {
 
   const std::vector<Files*> dirs_;
   const std::shared_ptr<Placements> placements_;
+  const Recall recall_;
   std::map<GroupId, std::string> folders_;
   std::map<std::string, std::weak_ptr<FolderAccess>> accesses_;
   Scope scope_;

@@ -176,6 +176,8 @@ void CollectCompaction(admin::MetricsText& out, const CompactionCounters& counte
 void CollectReplicas(admin::MetricsText& out, Broker& broker, const ShardMetrics& shards) {
   out.Gauge("kronika_replicas_fenced", shards.fenced_replicas,
             "Replicas taken offline because their data is corrupt or missing.");
+  out.Gauge("kronika_replicas_offline", shards.offline_replicas,
+            "Fenced replicas whose data directory is offline.");
   out.Counter("kronika_replicas_repaired_total", broker.repair_parts().replicas.completed(),
               "Corrupt replicas that were rebuilt from other replicas.");
   if (broker.scrub() != nullptr) CollectScrubber(out, shards.scrub);

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "broker/leadership/new_groups.h"
+#include "broker/leadership/outage.h"
 #include "broker/model/leadership_view.h"
 #include "broker/model/metadata_view.h"
 #include "raft/leader_states.h"
@@ -28,6 +29,7 @@ class Leadership final : public LeadershipView, public MetadataView {
   // What the controller last said.
   void SetLive(const std::vector<BrokerId>& live) { live_ = {live.begin(), live.end()}; }
   const std::set<BrokerId>& live() const { return live_; }
+  Outages& outages() { return outages_; }
   NewGroups& new_groups() { return new_groups_; }
 
  private:
@@ -35,6 +37,7 @@ class Leadership final : public LeadershipView, public MetadataView {
   std::function<metadata::ImagePtr()> image_;
   std::function<BrokerId()> controller_;
   std::set<BrokerId> live_;
+  Outages outages_;
   NewGroups new_groups_;
 };
 

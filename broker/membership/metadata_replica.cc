@@ -39,6 +39,7 @@ void MetadataReplica::AddGroup(raft::GroupSpec spec) {
 
 void MetadataReplica::Start(std::optional<raft::GroupSpec> stored) {
   if (stored) return AddGroup(std::move(*stored));
+  began_empty_ = true;
   if (environment_.founders.empty()) return;  // it joins an existing cluster
   const raft::ReplicaId self{environment_.self, Incarnation{}};
   const raft::Membership founders = machine_->image()->metadata_group.FoundingMembership();

@@ -46,6 +46,8 @@ class MetadataReplica {
   void Stop();
 
   metadata::StateMachine& machine() { return *machine_; }
+  // The disk had no replica at this start.
+  bool began_empty() const { return began_empty_; }
   bool founding() const { return founding_.has_value(); }
   bool joining() const { return waiting_machine_ && !founding_; }
   // Null unless this broker waits to vote.
@@ -61,6 +63,7 @@ class MetadataReplica {
   std::unique_ptr<raft::StateMachine> stopped_machine_;
   std::optional<raft::GroupSpec> founding_;
   std::unique_ptr<Admission> admission_;
+  bool began_empty_ = false;
 };
 
 }  // namespace kronika::broker

@@ -4,6 +4,7 @@
 // Plain values; any thread.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -33,6 +34,13 @@ struct DataDirSpec {
 // By DataDirId, with every directory that the broker has ever had. Never empty.
 using DataDirSpecs = std::vector<DataDirSpec>;
 
+// Whether a new disk has taken over the directory's path.
+inline bool WasReplaced(const DataDirSpecs& dirs, DataDirId dir) {
+  return !dirs[dir].is_listed && std::ranges::any_of(dirs, [&](const DataDirSpec& each) {
+    return each.is_listed && each.path == dirs[dir].path;
+  });
+}
+
 // The further directory in which `error` arose, if any.
 inline std::optional<DataDirId> FurtherDirOf(const Error& error, const DataDirSpecs& dirs) {
   for (DataDirId id = 1; id < dirs.size(); ++id) {
@@ -46,6 +54,7 @@ struct ReplicaPlace {
   struct Move {
     DataDirId target = kFirstDataDir;
     std::uint64_t copied_bytes = 0;
+    bool is_copying = false;
   };
   DataDirId dir = kFirstDataDir;
   std::optional<Move> move = std::nullopt;  // that is under way, or waits for its turn

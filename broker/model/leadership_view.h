@@ -14,10 +14,11 @@
 namespace kronika::broker {
 
 struct PartitionLeadership {
-  BrokerId leader =
-      kNoBroker;  // kNoBroker only while this broker knows a newer term without a leader
+  // kNoBroker while this broker knows a newer term without a leader, or the leader is offline.
+  BrokerId leader = kNoBroker;
   std::int32_t leader_epoch = -1;      // of the last leader that served; -1 = never heard of
   std::vector<BrokerId> in_sync = {};  // in assignment order
+  std::vector<BrokerId> offline = {};  // those that are alive, but whose replica serves nothing
 };
 
 class LeadershipView {

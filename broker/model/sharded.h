@@ -88,6 +88,14 @@ class Sharded {
     for (const Remote<Part>& part : parts_) part.Send(work);
   }
 
+  // The same for what a shard can do without. It does not pile up in the mailbox of a silent one.
+  template <class Work>
+  void SendToRunning(const Work& work) const {
+    for (const Remote<Part>& part : parts_) {
+      if (!part.is_silent()) part.Send(work);
+    }
+  }
+
   // Each shard runs its own copy of `work(Part&, Callback<T>)`. The answers are ordered by shard.
   template <class T, class Work>
   void AskAll(const Work& work, std::move_only_function<void(std::vector<Result<T>>)> done) const {

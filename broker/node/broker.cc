@@ -291,12 +291,8 @@ bool Broker::MetadataIsFresh() const {
 
 BrokerId Broker::ControllerId() const {
   auto* group = groups_ ? groups_->Find(kMetadataGroup) : nullptr;
-  const BrokerId leader = group != nullptr ? group->status().leader.broker : kNoBroker;
-  if (leader == kNoBroker || !metadata::NeedsMigration(*Image())) return leader;
-  // A broker that began empty cannot tell an old cluster from the old part of its log. Its
-  // registration shows which it is (CheckNotJoinedTooEarly).
-  const bool has_waited = migration_wait_.logged() != nullptr;
-  return !has_waited && migration_wait_.RunsOlderRelease(leader) ? leader : kNoBroker;
+  if (group == nullptr || metadata::NeedsMigration(*Image())) return kNoBroker;
+  return group->status().leader.broker;
 }
 
 Services Broker::MakeServices() {
@@ -330,6 +326,7 @@ Services Broker::MakeServices() {
   out.broker_configs = config_.broker_defaults;
   out.node_configs = config_.node_configs;
   out.metadata_age = [this] { return MetadataAge(); };
+  out.await_applied = std::bind_front(&AppliedInquiry::Await, &controller_parts_->applied);
   out.replicas_differing = [this] { return shards_->Sum(&ShardStatus::replicas_differing); };
   out.replicas_damaged = [this] { return shards_->Sum(&ShardStatus::replicas_damaged); };
   out.is_held = [this](BrokerId peer) { return survivor_->IsHeld(peer); };

@@ -93,6 +93,7 @@ struct BrokerConfig {
   std::size_t upload_bytes = 256 << 20;
   std::size_t share_read_bytes = 256 << 20;
   std::size_t fetch_memory_bytes = 1 << 30;
+  std::size_t uncommitted_memory_bytes = SIZE_MAX;  // of all shards together
   std::size_t mirror_memory_bytes = 128 << 20;
   std::size_t telemetry_memory_bytes = 32 << 20;
   std::size_t group_memory_bytes = SIZE_MAX;

@@ -64,6 +64,15 @@ void CatchUpWithController(Admin& admin, const Loop& loop, Callback<void> done) 
       });
 }
 
+// A broker that began empty cannot tell an old cluster from the old part of a migrated one's log.
+// Its registration with a leader of release 0.5.0 shows which it is (decision 0107).
+BrokerId OlderRegistrar(Broker& broker, const MetadataReplica& replica) {
+  const raft::Group* group = broker.groups().Find(kMetadataGroup);
+  if (group == nullptr || !replica.began_empty()) return kNoBroker;
+  const BrokerId leader = group->status().leader.broker;
+  return broker.migration_wait().RunsOlderRelease(leader) ? leader : kNoBroker;
+}
+
 void ReportWish(ControllerLink& controller, const Loop& loop, metadata::MembershipDone done) {
   controller.Ask(CallKind::kReportMembership, Slice::CopyOf(metadata::EncodeRecords({done})),
                  loop.Now() + std::chrono::milliseconds(200), [](const Result<Slice>&) {});
@@ -175,7 +184,12 @@ void Broker::MakeClusterParts() {
       [this](CallKind kind, const Slice& payload, Done<Slice> done) {
         controller_parts_->calls.Handle(kind, payload, std::move(done));
       },
-      config_.self.broker, [this] { return ControllerId(); },
+      config_.self.broker,
+      [this](CallKind kind) {
+        const BrokerId older =
+            kind == CallKind::kRegister ? OlderRegistrar(*this, *metadata_replica_) : kNoBroker;
+        return older != kNoBroker ? older : ControllerId();
+      },
       [this](BrokerId peer) { return groups_->peers().TakesCalls(peer); }});
   MakeLeaderParts();
   admin_ = std::make_unique<Admin>(Admin::Environment{seams_.loop, *controller_link_, *leadership_,
@@ -274,6 +288,7 @@ MainShardHooks Broker::MakeMainShardHooks() {
   // After a fatal error the shards get no more images.
   return {.make_state = make_state,
           .shards_are_behind = [this] { return fatal_ || shards_->AreBehind(); },
+          .silent_shard_is_behind = [this] { return !fatal_ && shards_->IsSilentAndBehind(); },
           .on_image_captured = on_image_captured};
 }
 
@@ -343,7 +358,8 @@ void Broker::MakeLeaderParts() {
   leader_parts_ = std::make_unique<LeaderParts>(LeaderParts::Environment{
       seams_.loop, running_, balancing_, seams_.log, *groups_,
       shards_->all().To<ShardLeaders>(std::mem_fn(&Shard::leaders)), *leadership_, *fitness_, image,
-      [this] { shards_->PublishState(); }, config_.self.broker});
+      [this] { shards_->PublishState(); }, config_.self.broker, leadership_->outages(),
+      [this] { return OutageOfShards(*shards_); }});
   news_ = std::make_unique<ClusterNews>(ClusterNews::Environment{
       .loop = member_,
       .log = seams_.log,

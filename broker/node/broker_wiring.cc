@@ -22,6 +22,7 @@ ShardConfig ShardConfigOf(const BrokerConfig& config, const metadata::BrokerSett
           .tail_cache_bytes = config.tail_cache_bytes,
           .segment_descriptors = config.segment_descriptors,
           .share_read_bytes = config.share_read_bytes,
+          .uncommitted_memory_bytes = config.uncommitted_memory_bytes,
           .tiering = {.grace = std::chrono::milliseconds(settings.storage_grace_ms),
                       .cache_bytes = config.storage_cache_bytes,
                       .upload_bytes = config.upload_bytes}};
@@ -130,6 +131,14 @@ RoomRefusals RoomRefusalsOfShards(const Shards& shards) {
   RoomRefusals out;
   for (const ShardStatus& status : shards.statuses())
     out.insert(status.symptoms.room_refusals.begin(), status.symptoms.room_refusals.end());
+  return out;
+}
+
+std::vector<OutageExchange::ShardOutage> OutageOfShards(const Shards& shards) {
+  std::vector<OutageExchange::ShardOutage> out;
+  out.reserve(shards.statuses().size());
+  for (const ShardStatus& status : shards.statuses())
+    out.push_back({status.fenced, shards.SilenceOf(out.size()) > Duration::zero()});
   return out;
 }
 

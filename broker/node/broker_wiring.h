@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "broker/leadership/outage_exchange.h"
 #include "broker/membership/freshness.h"
 #include "broker/mirror/broker_mirrors.h"
 #include "broker/node/broker.h"
@@ -22,6 +23,7 @@ std::unique_ptr<Joiner> MakeJoiner(Broker& broker, Log& log, const PeerAdmission
 // The same seams, with the disks behind their monitors.
 BrokerSeams Through(LocalDisk& disk, const BrokerSeams& seams);
 std::map<DataDirId, Error> RoomRefusalsOfShards(const Shards& shards);
+std::vector<OutageExchange::ShardOutage> OutageOfShards(const Shards& shards);
 // `seams` are those that Through() gave.
 DataDirs::Environment DataDirsOf(const BrokerSeams& seams, const BrokerConfig& config,
                                  LocalDisk& disk);

@@ -9,6 +9,8 @@ ControllerParts::ControllerParts(const Environment& environment)
       additions({environment.service, replacements, environment.image}),
       absences({environment.loop, environment.groups, environment.shards, environment.image,
                 environment.self.broker}),
+      applied(environment.loop, environment.groups,
+              [image = environment.image] { return image()->applied; }),
       calls(environment.service, environment.rng,
             [this](const ReplacementRequest& request, Done<void> done) {
               replacements.Ask(request, std::move(done));

@@ -6,6 +6,7 @@
 
 #include "broker/controller/absence_inquiry.h"
 #include "broker/controller/additions.h"
+#include "broker/controller/applied_inquiry.h"
 #include "broker/controller/controller_calls.h"
 #include "broker/controller/replacement_inquiry.h"
 #include "broker/membership/peer_memory.h"
@@ -30,6 +31,7 @@ struct ControllerParts {
   ReplacementInquiry replacements;
   Additions additions;
   AbsenceInquiry absences;
+  AppliedInquiry applied;
   ControllerCalls calls;
 };
 

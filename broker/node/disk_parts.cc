@@ -95,7 +95,7 @@ std::vector<std::string> DiskParts::DescribeOffline() const {
                     each.path, environment_.dirs.specs()[each.id].offline_because));
     if (each.replicas == 0 || !repairs_) continue;
     line += fmt::format(". It has {}; {}", Plural(each.replicas, "replica"),
-                        repairs_->DescribeOutlook());
+                        repairs_->DescribeOutlook(each.id));
   }
   return out;
 }
@@ -110,6 +110,19 @@ std::vector<std::string> DiskParts::DescribeLow() const {
         "broker {}'s data directory {} is short of room; free or add disk space there, or move "
         "replicas to another directory, as the balance mode full does",
         environment_.repairs.self.value, each.path));
+  }
+  return out;
+}
+
+std::vector<std::string> DiskParts::DescribeWaitingSnapshots() const {
+  std::vector<std::string> out;
+  for (const DataDirReport& each : Report()) {
+    const std::uint64_t bytes = environment_.dirs.states()[each.id].snapshot_room().WaitingBytes();
+    if (bytes == 0) continue;
+    out.push_back(fmt::format(
+        "a replica on broker {} cannot catch up, because {} has no room for its snapshot of {} "
+        "MiB; free or add disk space there, or move replicas elsewhere",
+        environment_.repairs.self.value, each.path, (bytes >> 20) + 1));
   }
   return out;
 }

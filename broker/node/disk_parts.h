@@ -28,6 +28,7 @@ class DiskParts {
   // Lines for the health warnings, each with the cause and the next step.
   std::vector<std::string> DescribeOffline() const;
   std::vector<std::string> DescribeLow() const;
+  std::vector<std::string> DescribeWaitingSnapshots() const;
   void Collect(admin::MetricsText& out) const;
   const OfflineRepairs* repairs() const { return repairs_ ? &*repairs_ : nullptr; }
 

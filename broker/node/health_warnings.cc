@@ -212,6 +212,21 @@ WarningLines ShardStalled(Broker& broker) {
   return out;
 }
 
+WarningLines JournalFull(Broker& broker) {
+  WarningLines out;
+  for (const auto& [shard, status] : std::views::enumerate(broker.shards().statuses())) {
+    if (status.journal_problem.empty()) continue;
+    const bool has_shards = broker.shards().further() > 0;
+    const std::string journal = has_shards ? fmt::format("shard {}", shard) : "journal";
+    out.push_back(fmt::format(
+        "{}'s {} takes no writes{}: the journal is full, and {}; other brokers lead where they "
+        "can; check the broker's log and disks",
+        NameOfBroker(broker), journal,
+        has_shards && shard == 0 ? " of groups and transactions" : "", status.journal_problem));
+  }
+  return out;
+}
+
 WarningLines NetworkThreadStalled(Broker& broker) {
   WarningLines out;
   const NetworkLoops& network = broker.shards().network();
@@ -231,6 +246,10 @@ WarningLines DataDirOffline(Broker& broker) {
 
 WarningLines DataDirLow(Broker& broker) {
   return broker.repair_parts().disks.DescribeLow();
+}
+
+WarningLines SnapshotLacksRoom(Broker& broker) {
+  return broker.repair_parts().disks.DescribeWaitingSnapshots();
 }
 
 // The topics of groups and transactions are created on first use, and are blocked as well.
@@ -301,12 +320,24 @@ HealthWarnings AsWarnings(Broker& broker) {
   return out;
 }
 
+// These make the cluster unhealthy.
+template <WarningLines (*kFind)(Broker&)>
+HealthWarnings AsFaults(Broker& broker) {
+  HealthWarnings out = AsWarnings<kFind>(broker);
+  for (HealthWarning& each : out) {
+    each.condition = "stops_writes";
+    each.broker = broker.config().self.broker.value;
+  }
+  return out;
+}
+
 // The names are an interface: they stay.
 constexpr std::pair<std::string_view, HealthWarnings (*)(Broker&)> kWarningKinds[] = {
     {"objects_lost", AsWarnings<ObjectsLost>},
     {"broker_unfit", BrokersUnfit},
     {"data_dir_offline", AsWarnings<DataDirOffline>},
     {"data_dir_low", AsWarnings<DataDirLow>},
+    {"snapshot_lacks_room", AsWarnings<SnapshotLacksRoom>},
     {"repair_blocked", AsWarnings<BalancerObstacles<metadata::ObstacleKind::kBlockedRepair>>},
     {"repair_throttled", AsWarnings<BalancerObstacles<metadata::ObstacleKind::kThrottledRepair>>},
     {"move_set_aside", AsWarnings<BalancerObstacles<metadata::ObstacleKind::kMoveSetAside>>},
@@ -329,7 +360,8 @@ constexpr std::pair<std::string_view, HealthWarnings (*)(Broker&)> kWarningKinds
     {"mirror_late_records", AsWarnings<MirrorWarnings<MirrorWarning::kLateRecords>>},
     {"switch_in_progress", AsWarnings<SwitchInProgress>},
     {"telemetry_dropped", AsWarnings<TelemetryDropped>},
-    {"shard_stalled", AsWarnings<ShardStalled>},
+    {"shard_stalled", AsFaults<ShardStalled>},
+    {"journal_full", AsFaults<JournalFull>},
     {"network_thread_stalled", AsWarnings<NetworkThreadStalled>},
     {"deletions_paused", AsWarnings<DeletionsPaused>}};
 

@@ -79,7 +79,7 @@ void JournalStart::ChooseSet() {
   if (!stored.image() || stored.image()->replica.empty() || stored.image()->carried_out ||
       stored.image()->image->format_version < metadata::kOldestServedVersion)
     return KeepCount(wanted, fmt::format("it needs a checkpoint of metadata version {} or later; "
-                                         "restart it once it serves clients",
+                                         "stop it with SIGTERM once it serves clients",
                                          metadata::kOldestServedVersion));
   const RecoveredReplicas& replicas = environment_.stored.replicas();
   const metadata::Image& image = *stored.image()->image;

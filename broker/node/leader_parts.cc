@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "broker/replicas/peer_clocks.h"
+
 namespace kronika::broker {
 
 LeaderParts::LeaderParts(const Environment& environment)
@@ -15,11 +17,15 @@ LeaderParts::LeaderParts(const Environment& environment)
              environment.shards.To<Relief>(std::mem_fn(&ShardLeaders::relief))),
       hand_over({environment.running, environment.log, environment.groups,
                  environment.shards.To<HandOver>(std::mem_fn(&ShardLeaders::hand_over)),
-                 environment.publish_view}) {
+                 environment.publish_view}),
+      outages({environment.running, environment.groups.calls(), environment.self,
+               [&groups = environment.groups] { return ConnectedPeers(groups); },
+               environment.own_outage, environment.outages}) {
   environment.groups.hooks().peer_lost = [this, &monitor = environment.fitness,
                                           shards = environment.shards](BrokerId peer) {
     monitor.OnPeerLost(peer);
     hand_over.OnPeerLost(peer);
+    outages.OnPeerLost(peer);
     shards.SendAll([peer](ShardLeaders& shard) { shard.returns.OnPeerLost(peer); });
   };
 }

@@ -11,6 +11,7 @@
 #include "broker/leadership/broker_relief.h"
 #include "broker/leadership/elections.h"
 #include "broker/leadership/fitness_monitor.h"
+#include "broker/leadership/outage_exchange.h"
 #include "broker/leadership/shard/shard_leaders.h"
 #include "broker/mirror/broker_mirrors.h"
 
@@ -29,6 +30,8 @@ struct LeaderParts {
     std::function<metadata::ImagePtr()> image;
     std::function<void()> publish_view;  // sends the BrokersView to the shards now
     BrokerId self;
+    Outages& outages;
+    std::function<std::vector<OutageExchange::ShardOutage>()> own_outage;
   };
 
   explicit LeaderParts(const Environment& environment);
@@ -40,6 +43,7 @@ struct LeaderParts {
   Elections elections;
   BrokerRelief relief;
   BrokerHandOver hand_over;
+  OutageExchange outages;
   std::optional<BrokerMirrors> mirrors;  // once the replicas are recovered
 };
 

@@ -73,6 +73,7 @@ void DiskReserve::Ask() {
 
 void DiskReserve::OnAnswer(const SpaceInfo& space) {
   const std::uint64_t free_bytes = space.writable_bytes();
+  snapshot_room_.OnReading(free_bytes - std::min(free_bytes, reserve_bytes_ / 8 * 5));
   const auto below = [&](std::uint64_t mark, bool was) {
     return free_bytes < mark + (was ? reserve_bytes_ / kMargin : 0);
   };

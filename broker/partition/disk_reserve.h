@@ -26,6 +26,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/scope.h"
+#include "broker/partition/snapshot_room.h"
 #include "raft/wire/disk_room.h"
 
 namespace kronika::broker {
@@ -49,6 +50,8 @@ class DiskState {
   bool ShouldDropUploaded() const;
   // So little is free that writes may be waiting for room, whatever the reserve is.
   bool IsExhausted() const;
+  // Snapshots leave five eighths of the reserve, so that they do not make the disk nearly full.
+  const SnapshotRoom& snapshot_room() const { return snapshot_room_; }
 
   void ClearNearlyFull() { nearly_full_ = false; }
   // Several disks as one, which is low if all are. None of its numbers is known before all are.
@@ -61,6 +64,7 @@ class DiskState {
   std::optional<SpaceInfo> space_;
   bool low_ = false;
   bool nearly_full_ = false;
+  SnapshotRoom snapshot_room_;
 };
 
 class DiskReserve : public DiskState {

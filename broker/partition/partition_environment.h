@@ -45,9 +45,15 @@ class ReplicaDirs {
  public:
   // That which limits a replica there.
   virtual const DiskState& DiskOf(DataDirId dir) const = 0;
+  // That which has the folder.
+  virtual const DiskState& OwnDiskOf(const std::string& folder) const = 0;
   virtual std::optional<ReplicaPlace::Move> FindMove(const std::string& folder) const = 0;
   // As Partition::MoveTo().
   virtual KafkaError Move(const std::string& folder, GroupId group, DataDirId target) = 0;
+  // As SnapshotRoom::TryClaim(), in the folder's directory. If only another one has the room, the
+  // balance mode full moves the replica there.
+  virtual Result<SnapshotRoom::Claim> ClaimRoom(const std::string& folder, GroupId group,
+                                                std::uint64_t bytes) = 0;
 
  protected:
   ~ReplicaDirs() = default;

@@ -18,6 +18,13 @@ constexpr Duration kShedsFor = std::chrono::seconds(10);
 constexpr Duration kRepairPauseMin = std::chrono::seconds(5);
 constexpr Duration kRepairPauseMax = std::chrono::hours(1);
 
+// Each second a replica drops one of so many parts of its uploaded records. 0: the disk has room.
+int PartsToDropOneOf(const DiskState& disk) {
+  if (disk.low() || disk.snapshot_room().WaitingBytes() > 0) return 2;
+  if (disk.RunsShort()) return 4;
+  return disk.ShouldDropUploaded() ? 16 : 0;
+}
+
 AppendResult NotAdopted(std::string_view why) {
   return {
       .error = KafkaError::kPolicyViolation,
@@ -224,10 +231,10 @@ std::int64_t ReplicaTiers::PlanDrop(wal::PartitionLog& local, const DeletionPerm
   const wal::RetentionRules rules{permit.AgeLimit(remote.local_retention_ms),
                                   remote.local_retention_bytes};
   std::int64_t start = local.PlanExpiry(rules, permit.now_ms().value_or(0)).before;
-  // The oldest quarter, and at least a segment, until there is room again.
-  if (log_.disk() != nullptr && log_.disk()->ShouldDropUploaded()) {
-    const std::int64_t quarter = (uploaded - local.log_start_offset()) / 4;
-    start = std::max(start, local.EndOfSegmentAt(local.log_start_offset() + quarter));
+  // The oldest part, and at least a segment, until there is room again.
+  if (const int parts = log_.disk() != nullptr ? PartsToDropOneOf(*log_.disk()) : 0; parts > 0) {
+    const std::int64_t part = (uploaded - local.log_start_offset()) / parts;
+    start = std::max(start, local.EndOfSegmentAt(local.log_start_offset() + part));
   }
   // The peers may have dropped what would repair it.
   if (const auto damage = wal::LogRepair::FindDamage(local); damage && damage->offset < uploaded)

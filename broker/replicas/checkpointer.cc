@@ -4,10 +4,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/bytes.h"
 #include "base/plural.h"
 #include "base/steps.h"
 #include "broker/partition/log_failure.h"
+#include "broker/replicas/repeat_records.h"
 #include "raft/group_walk.h"
 
 namespace kronika::broker {
@@ -21,6 +21,8 @@ constexpr int kBusyGroupTries = 200;
 constexpr Duration kPacePeriod = std::chrono::milliseconds(10);
 constexpr Duration kProgressPatience = std::chrono::seconds(2);
 constexpr Duration kBlockingPatience = std::chrono::seconds(10);
+constexpr Duration kFailingPatience = std::chrono::seconds(2);
+constexpr Duration kCapturePatience = std::chrono::milliseconds(500);
 constexpr std::size_t kGroupsAtOnceMax = 2048;
 // Even if OpenFiles is full, the spare descriptors (cmd/daemon/process/descriptors.h) let each
 // flush hold one file while it waits for another.
@@ -43,6 +45,10 @@ struct Checkpointer::Pass {
   bool found_all = false;
   std::size_t started = 0;
   std::size_t ended = 0;
+  std::set<GroupId> capturing;
+  Instant slow_check_at;
+  std::set<GroupId> slow;         // those that were capturing at the last check
+  std::set<GroupId> passed_over;  // until their records are repeated
   TimerId pace_timer;
   Status status;
   bool closing = false;   // the last one of this life: recorded in any case
@@ -55,23 +61,6 @@ struct Checkpointer::Pass {
   std::vector<Thunk> when_durable;
   Done<void> done;
 };
-
-std::string EncodeMark(const wal::CheckpointMark& mark) {
-  LeWriter out;
-  out.Int(mark.id).Int(mark.position.sequence);
-  return out.Take();
-}
-
-Result<wal::CheckpointMark> DecodeMark(const std::optional<std::string>& value) {
-  wal::CheckpointMark out;
-  if (!value) return out;
-  LeReader in(AsBytes(*value));
-  out.id = in.Int<std::uint64_t>();
-  out.position.sequence = in.Int<std::uint64_t>();
-  if (!in.ok() || in.left() != 0)
-    return Fail(ErrorCode::kCorruption, "the checkpoint record is malformed", "store");
-  return out;
-}
 
 Checkpointer::Checkpointer(Environment environment, wal::CheckpointMark last)
     : environment_(std::move(environment)), last_(last) {
@@ -106,6 +95,7 @@ void Checkpointer::OnTimer() {
   }
   if (running_ || environment_.loop.Now() < not_before_) return;
   const bool wanted = environment_.journal.WantsCheckpoint();
+  if (!wanted) failures_.reset();
   const bool due =
       environment_.loop.Now() + CheckpointPace::TimeToSpread(environment_.groups.size()) >= due_;
   if (!wanted && !due) return;
@@ -116,8 +106,18 @@ void Checkpointer::OnTimer() {
 }
 
 bool Checkpointer::BlocksJournal() const {
-  return Stalled() > kBlockingPatience &&
-         environment_.journal.usage().refusals > running_->journal_at_start.refusals;
+  const auto has_refused = [this](std::uint64_t before) {
+    return environment_.journal.usage().refusals > before;
+  };
+  if (Stalled() > kBlockingPatience && has_refused(running_->journal_at_start.refusals))
+    return true;
+  return failures_ && environment_.loop.Now() - failures_->since > kFailingPatience &&
+         has_refused(failures_->refusals_before);
+}
+
+std::string Checkpointer::DescribeBlock() const {
+  if (!failures_ || Stalled() > kBlockingPatience) return "its checkpoint makes no progress";
+  return "its checkpoints fail (" + failures_->last + ")";
 }
 
 // Damage is the business of its partition, which fences itself.
@@ -202,6 +202,7 @@ void Checkpointer::FindGroups(const std::shared_ptr<Pass>& pass) {
 
 // Runs at least every kPacePeriod, until the last group has ended.
 void Checkpointer::StartDueGroups(const std::shared_ptr<Pass>& pass) {
+  PassOverSlowGroups(pass);
   if (!pass->status) pass->groups.resize(pass->started);
   if (pass->ended == pass->groups.size()) return Release(pass);
   const wal::JournalUsage journal = environment_.journal.usage();
@@ -229,26 +230,73 @@ void Checkpointer::StartDueGroups(const std::shared_ptr<Pass>& pass) {
 void Checkpointer::StartGroup(const std::shared_ptr<Pass>& pass, GroupId id, int tries) {
   raft::Group* group = environment_.groups.Find(id);
   if (group == nullptr || added_.contains(id)) return GroupDone(pass, {});
+  const bool is_busy = !group->applied().may_checkpoint();
+  if ((is_busy || id == kMetadataGroup) && MayPassOver(id)) {
+    PassOver(pass, id);
+    return GroupDone(pass, {});
+  }
   // While a broker catches up some group is always swapping an install in, and no pass would end.
-  if (!group->applied().may_checkpoint() && tries > 0) {
+  if (is_busy && tries > 0) {
     scope_.RunAfter(kBusyGroupPause, [this, pass, id, tries] { StartGroup(pass, id, tries - 1); });
     return;
   }
-  if (id == kMetadataGroup && environment_.creations_pending())  // since Begin, after a pause
+  // Since Begin, after a pause; or it is blocked and has an install.
+  if (id == kMetadataGroup && (environment_.creations_pending() || environment_.is_blocked(id)))
     return GroupDone(pass, CreationIsPending());
-  auto applied = [this, pass, id](Status status) {
-    if (!status) return GroupFailed(pass, id, std::move(status).error());
-    GroupDone(pass, {});
-  };
-  auto store = scope_.Guard([this, pass, id,
-                             applied](Result<raft::Checkpointed> captured) {  // 2
-    if (!captured) return GroupFailed(pass, id, std::move(captured).error());
+  Capture(pass, *group);
+}
+
+void Checkpointer::Capture(const std::shared_ptr<Pass>& pass, raft::Group& group) {
+  const GroupId id = group.id();
+  Thunk when_durable = environment_.on_capture ? environment_.on_capture(id) : Thunk();
+  auto store = [this, pass, id, when_durable = std::move(when_durable)](
+                   Result<raft::Checkpointed> captured) mutable {  // 2
+    if (pass->capturing.erase(id) == 0) return;                    // it was passed over meanwhile
+    if (!captured) return CaptureFailed(pass, id, std::move(captured).error());
     pass->applied.emplace_back(id, captured->applied);
-    environment_.kv.Apply(std::move(captured->batch), Durability::kBuffered, scope_.Guard(applied));
-  });
-  if (Thunk tell = environment_.on_capture ? environment_.on_capture(id) : Thunk())
-    pass->when_durable.push_back(std::move(tell));
-  group->applied().Checkpoint(std::move(store));
+    if (when_durable) pass->when_durable.push_back(std::move(when_durable));
+    environment_.kv.Apply(std::move(captured->batch), Durability::kBuffered,
+                          scope_.Guard([this, pass, id](Status status) {
+                            if (!status) return GroupFailed(pass, id, std::move(status).error());
+                            GroupDone(pass, {});
+                          }));
+  };
+  pass->capturing.insert(id);
+  group.applied().Checkpoint(scope_.Guard(std::move(store)));
+}
+
+bool Checkpointer::MayPassOver(GroupId id) const {
+  const raft::Group* group = environment_.groups.Find(id);
+  return group != nullptr && !added_.contains(id) && group->applied().may_be_passed_over() &&
+         environment_.is_blocked(id);
+}
+
+void Checkpointer::PassOver(const std::shared_ptr<Pass>& pass, GroupId id) {
+  environment_.groups.Find(id)->applied().CheckpointAgain();
+  pass->passed_over.insert(id);
+  ++counters_.passed_over;
+}
+
+// Their captures go on, and the results are dropped.
+void Checkpointer::PassOverSlowGroups(const std::shared_ptr<Pass>& pass) {
+  if (environment_.loop.Now() < pass->slow_check_at) return;
+  pass->slow_check_at = environment_.loop.Now() + kCapturePatience;
+  for (const GroupId id : std::exchange(pass->slow, pass->capturing)) {
+    if (id == kMetadataGroup || !pass->capturing.contains(id) || !MayPassOver(id)) continue;
+    pass->capturing.erase(id);
+    environment_.groups.Find(id)->applied().CheckpointFailed();
+    PassOver(pass, id);
+    ++pass->ended;
+    step_at_ = environment_.loop.Now();
+  }
+}
+
+void Checkpointer::CaptureFailed(const std::shared_ptr<Pass>& pass, GroupId id, Error error) {
+  if (id == kMetadataGroup || error.code != ErrorCode::kUnavailable || !MayPassOver(id))
+    return GroupFailed(pass, id, std::move(error));
+  environment_.groups.Find(id)->applied().CheckpointFailed();
+  PassOver(pass, id);
+  GroupDone(pass, {});
 }
 
 void Checkpointer::GroupFailed(const std::shared_ptr<Pass>& pass, GroupId id, Error error) {
@@ -269,6 +317,8 @@ void Checkpointer::GroupDone(const std::shared_ptr<Pass>& pass, Status status) {
 }
 
 void Checkpointer::Release(const std::shared_ptr<Pass>& pass) {
+  if (pass->status) passed_over_ = pass->passed_over;
+  if (!pass->passed_over.empty()) environment_.on_passed_over(pass->passed_over);
   if (pass->periodic && pass->status && pass->applied.empty()) {
     due_ = pass->began + kPeriodMax;
     return BecomeIdle();
@@ -284,12 +334,13 @@ bool Checkpointer::ReleaseSome(Pass& pass) {
   const std::size_t end = std::min(pass.applied.size(), pass.released + raft::GroupWalk::kPerStep);
   for (; pass.released < end; ++pass.released) {
     const auto [id, applied] = pass.applied[pass.released];
+    raft::Group* group = environment_.groups.Find(id);
     if (!pass.status) {
       // What it captured lies in the store; nobody has released it.
-      raft::Group* group = environment_.groups.Find(id);
-      if (group) group->applied().CheckpointAgain();
+      if (group != nullptr) group->applied().CheckpointAgain();
     } else if (!added_.contains(id)) {
       environment_.journal.ReleaseTo(id, applied);  // 3
+      if (group != nullptr) group->applied().OnStored(applied);
     }
   }
   return pass.released == pass.applied.size();
@@ -332,6 +383,7 @@ void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
                           "the oldest journal file still has entries that are not applied; a later "
                           "checkpoint frees it"));
   }
+  if (!pass->passed_over.empty()) return RepeatThenMark(pass);
   KvBatch batch;
   batch.Put(environment_.key, EncodeMark(mark));
   auto on_stored = [this, pass, mark](Status stored) {  // 5
@@ -343,6 +395,17 @@ void Checkpointer::Mark(const std::shared_ptr<Pass>& pass) {
     environment_.journal.Checkpoint(mark, scope_.Guard(recorded));
   };
   environment_.kv.Apply(std::move(batch), Durability::kSynced, scope_.Guard(on_stored));
+}
+
+void Checkpointer::RepeatThenMark(const std::shared_ptr<Pass>& pass) {
+  std::vector<raft::Group*> groups;
+  for (const GroupId id : std::exchange(pass->passed_over, {})) {
+    raft::Group* group = environment_.groups.Find(id);
+    if (group != nullptr && !added_.contains(id)) groups.push_back(group);
+  }
+  RepeatRecords(scope_, groups, [this, pass](Status written) {
+    written ? Mark(pass) : End(pass, std::move(written));
+  });
 }
 
 void Checkpointer::BecomeIdle() {
@@ -357,6 +420,12 @@ void Checkpointer::End(const std::shared_ptr<Pass>& pass, Status status) {
   const Instant now = environment_.loop.Now();
   if (status) due_ = pass->began + kPeriodMax;
   if (!status) not_before_ = now + kPauseAfterFailure;
+  if (status) {
+    failures_.reset();
+  } else if (!pass->periodic) {
+    if (!failures_) failures_ = {now, environment_.journal.usage().refusals};
+    failures_->last = status.error().text;
+  }
   // The longer a pass takes, the likelier it fails again, for example over a topic's deletion.
   is_urgent_ = !status && pass->started > 0;
   BecomeIdle();

@@ -16,8 +16,11 @@ constexpr Duration kAfterUnreadable = std::chrono::hours(1);
 constexpr Duration kBetweenPasses = std::chrono::milliseconds(10);
 constexpr Duration kRetryCompactionTurn = std::chrono::milliseconds(100);
 
-bool IsOnLowDisk(Replica& replica) {
-  return replica.log().disk() != nullptr && replica.log().disk()->low();
+// A pass needs room. And it replaces the segments, so a move to another disk would never end.
+bool HasToWait(Replica& replica) {
+  if (replica.log().disk() != nullptr && replica.log().disk()->low()) return true;
+  const auto move = replica.Place().move;
+  return move && move->is_copying;
 }
 
 }  // namespace
@@ -66,7 +69,7 @@ bool Compactor::Step() {
   const auto weigh = [&](GroupId group, Replica& partition) {
     const auto plan = PlanCompaction(partition.log());
     if (plan && !plan->due) failures_.erase(group);
-    if (!plan || !plan->due || IsOnLowDisk(partition)) return;
+    if (!plan || !plan->due || HasToWait(partition)) return;
     if (auto held = failures_.find(group); held != failures_.end() && now < held->second.retry_at)
       return;
     if (search_->dirtiest && plan->dirty_ratio() <= search_->dirty_ratio) return;
@@ -98,7 +101,7 @@ void Compactor::Begin(const DeletionGate::Answer& permit) {
   // Planned again: the log or its configs may have changed since the search came by.
   Replica* partition = FindWalked(environment_.first_from, *group);
   const auto plan = partition ? PlanCompaction(partition->log(), search.end_offset) : std::nullopt;
-  if (!plan || !plan->due || IsOnLowDisk(*partition)) return LookAfter(kBetweenPasses);
+  if (!plan || !plan->due || HasToWait(*partition)) return LookAfter(kBetweenPasses);
   CompactionBudget budget{
       .map_bytes_max = static_cast<std::size_t>(environment_.settings.cleaner_map_bytes),
       .bytes_per_second =

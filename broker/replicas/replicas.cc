@@ -344,8 +344,8 @@ std::unique_ptr<ShardDirs> Replicas::MakeDirs() {
       environment_.loop, environment_.log, environment_.kv, environment_.dirs, environment_.self,
       environment_.settings.dir_move_bytes_per_second,
       [this]() -> const metadata::Image& { return *image_; }, bytes_of,
-      [this](const std::string& folder) { open_files_.CloseIdle(folder); }, on_switched,
-      on_stalled});
+      [this](const std::string& folder) { open_files_.CloseIdle(folder); }, on_switched, on_stalled,
+      environment_.check_and_repair});
 }
 
 void Replicas::TakeConfigs(const metadata::Image& image) {

@@ -27,7 +27,7 @@ void ControllerLink::Ask(CallKind kind, Slice payload, Instant deadline, Callbac
 }
 
 void ControllerLink::Try(const std::shared_ptr<Question>& question) {
-  const Attempt attempt{environment_.controller(), ++question->attempts};
+  const Attempt attempt{environment_.controller(question->call.spec.kind), ++question->attempts};
   auto answered = scope_.Guard([this, question, number = attempt.number](Result<Slice> answer) {
     if (question->attempts == number) OnAnswer(question, std::move(answer));
   });
@@ -62,7 +62,7 @@ void ControllerLink::OnAnswer(const std::shared_ptr<Question>& question, Result<
 void ControllerLink::Watch(const std::shared_ptr<Question>& question, Attempt attempt) {
   scope_.RunAfter(kLinkPause, [this, question, attempt] {
     if (question->attempts != attempt.number) return;
-    const BrokerId now = environment_.controller();
+    const BrokerId now = environment_.controller(question->call.spec.kind);
     const bool moved = now != attempt.controller && now != kNoBroker;
     if (moved) return Try(question);
     Watch(question, attempt);

@@ -24,8 +24,8 @@ class ControllerLink {
     // Where this broker is the controller itself.
     std::function<void(CallKind kind, const Slice& payload, Callback<Slice> done)> local;
     BrokerId self;
-    // The metadata leader as far as this broker knows; kNoBroker.
-    std::function<BrokerId()> controller;
+    // Who takes that kind of call, as far as this broker knows; kNoBroker.
+    std::function<BrokerId(CallKind)> controller;
     // Whether a call to that broker leaves now. Its streams come up one by one.
     std::function<bool(BrokerId)> connected;
   };

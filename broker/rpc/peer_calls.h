@@ -86,6 +86,10 @@ using ReportSwitch = PeerCall<82, Slice, Slice>;
 using OffsetRanges = PeerCall<92, std::vector<PartitionId>, std::vector<std::int64_t>>;
 // The groups whose replica there is fenced, or in an offline data directory; sorted.
 using FencedGroups = PeerCall<96, Nothing, std::vector<GroupId>>;
+// A checksum, perhaps with its Outage (leadership/outage_exchange.h). kNotFound asks for it.
+using ReportOutage = PeerCall<97, Slice, Nothing>;
+// The index of the metadata that the broker has applied.
+using AppliedIndex = PeerCall<98, Nothing, Index>;
 
 // operations.cc checks that no kind is used twice.
 using All =
@@ -93,7 +97,7 @@ using All =
                LedWithout, Relay, ConfirmTransactions, WriteMarkers, Digest, FetchRange, Check,
                ConfirmVoter, DigestState, OpenShare, ChangeShares, DescribeShares, WriteDeadLetters,
                FitnessReport, LoadReport, StorageReport, ClockDoubt, PromoteMirror, ReportMirrors,
-               ReportSwitch, OfferCatalog, OffsetRanges, FencedGroups>;
+               ReportSwitch, OfferCatalog, OffsetRanges, FencedGroups, ReportOutage, AppliedIndex>;
 
 }  // namespace rpc
 }  // namespace kronika::broker

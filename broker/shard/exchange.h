@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -61,8 +62,10 @@ struct ShardStatus {
   double write_seconds = 0;
   double write_seconds_squared = 0;
   ShardSymptoms symptoms = {};
+  std::shared_ptr<const std::vector<GroupId>> fenced = nullptr;  // as Fences::groups()
   // The rest is for the health warnings. A text is empty while there is no such problem.
-  std::string schema_problem = {};  // why records could not be validated in the last minute
+  std::string schema_problem = {};   // why records could not be validated in the last minute
+  std::string journal_problem = {};  // why it stays full
   TierSummary tiering = {};
   StuckDeadLetterSummary stuck_dead_letters = {};
   FailingCompactions failing_compactions = {};

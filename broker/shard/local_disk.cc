@@ -59,8 +59,10 @@ LocalDisk::LocalDisk(const Environment& environment)
     if (id == kFirstDataDir || environment.further_segments[id - 1] != nullptr)
       dirs_[id] = std::make_unique<SegmentDir>(environment, id, *this);
   }
-  if (environment.placements)
-    routed_ = std::make_unique<RoutedFiles>(loop_, dirs(), environment.placements);
+  if (!environment.placements) return;
+  routed_ = std::make_unique<RoutedFiles>(
+      loop_, dirs(), environment.placements,
+      [this](DataDirId id, const std::string& folder) { dirs_[id]->calls.RecallFrom(folder); });
 }
 
 std::vector<Files*> LocalDisk::dirs() const {

@@ -2,7 +2,6 @@
 #include "broker/shard/shard.h"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 #include "base/steps.h"
@@ -21,16 +20,6 @@ namespace {
 
 constexpr Duration kJournaledPoll = std::chrono::milliseconds(2);
 constexpr Duration kJournaledPollInReplay = std::chrono::milliseconds(50);
-
-// Each log learns when a checkpoint has made its manifest durable, and the main loop of the image.
-std::function<Thunk(GroupId)> NotifyOfCapture(Replicas& replicas, const MainShardHooks& hooks) {
-  return [&replicas, &hooks](GroupId group) {
-    if (group == kMetadataGroup) return hooks.on_image_captured();
-    Replica* replica = replicas.FindGroup(group);
-    wal::PartitionLog* log = replica != nullptr ? replica->log().open_log() : nullptr;
-    return log != nullptr ? log->OnManifestStored() : Thunk();
-  };
-}
 
 std::string RecentSchemaProblem(const SchemaCounters& counters, Instant now) {
   constexpr Duration kRemembered = std::chrono::minutes(1);
@@ -81,6 +70,8 @@ raft::GroupManager& Shard::MakeGroups(const WatchLog& watch_log) {
       raft::ManagerEnvironment{seams_.loop, seams_.transport, *store_, seams_.rng, seams_.log},
       config_.self, options);
   groups_->snapshots().ShareLimits(config_.limits.copies);
+  if (const auto& memory = config_.limits.uncommitted_entries)
+    groups_->admission().ShareMemory(*memory);
   groups_->holds().HoldAll();
   groups_->hooks().journal = [this] {
     return raft::Life{.boot_epoch = config_.boot_epoch,
@@ -130,6 +121,9 @@ void Shard::MakeReplicas(const MainParts& main) {
   auto repair = [this](GroupId group) {
     if (scrub_) scrub_->repairs.Repair(group, SegmentRepairs::FoundBy::kReader);
   };
+  auto check_and_repair = [this](GroupId group, Done<void> done) {
+    if (scrub_) scrub_->scrubber.CheckAndRepair(group, std::move(done));
+  };
   backlog_replay_ = std::make_unique<BacklogReplay>(BacklogReplay::Environment{
       running_, seams_.log, *journal_, *groups_, [this] { return survivor_->frozen(); }, on_idle});
   replicas_ = std::make_unique<Replicas>(ReplicasEnvironment{
@@ -161,7 +155,8 @@ void Shard::MakeReplicas(const MainParts& main) {
       .folders = main.folders,
       .release_folder = main.release_folder,
       .limits = config_.limits.replicas,
-      .dirs = {seams_.routed_files, &state_.data_dirs, config_.limits.dir_moves}});
+      .dirs = {seams_.routed_files, &state_.data_dirs, config_.limits.dir_moves},
+      .check_and_repair = check_and_repair});
 }
 
 void Shard::MakeLeaders(const MainParts& main) {
@@ -205,44 +200,23 @@ void Shard::Recover(Stored stored) {
   FollowImage();
   replicas_->Recover(std::move(stored.replicas), image_);
   ApplyCopyRates(*image_, config_.self, config_.settings, groups_->snapshots());
-  MakeCheckpointer(stored);
+  checkpoints_ = std::make_unique<ShardCheckpoints>(
+      ShardCheckpoints::Environment{seams_, config_, hooks_, state_, *journal_, *groups_,
+                                    *replicas_},
+      stored.mark);
   groups_->admission().SetDiskRoom([this] {
-    const bool hangs = segment_sink_ && (segment_sink_->Hangs() || checkpointer_->BlocksJournal());
+    const bool hangs = checkpoints_ && checkpoints_->HoldsUpWrites();
     return hangs ? std::max(state_.disk.room(), raft::DiskRoom::kLow) : state_.disk.room();
   });
-  if (replicas_->dirs() != nullptr) WatchDataDirs();
+  groups_->admission().SetGroupLacksRoom(
+      [this](GroupId group) { return checkpoints_ && checkpoints_->RefusesEntries(group); });
   groups_->hooks().placed_here = std::bind_front(&Replicas::Expects, replicas_.get());
-}
-
-void Shard::WatchDataDirs() {
-  const auto offline = std::views::keys(replicas_->fences().offline());
-  journal_->MakeRoomBeside({offline.begin(), offline.end()});
-  groups_->admission().SetGroupLacksRoom([this](GroupId group) {
-    Replica* replica = state_.disk.low() ? replicas_->FindGroup(group) : nullptr;
-    return replica != nullptr && replica->log().disk()->nearly_full();
-  });
-}
-
-void Shard::MakeCheckpointer(const Stored& stored) {
-  auto creations_pending = [this] {
-    if (replicas_->CreationsPending()) return true;
-    if (id_ != kMainShard) return false;
-    const raft::Group* metadata = groups_->Find(kMetadataGroup);
-    return metadata == nullptr || !metadata->active() || hooks_.shards_are_behind();
-  };
-  checkpointer_ = std::make_unique<Checkpointer>(
-      Checkpointer::Environment{seams_.loop, seams_.kv, *journal_, *groups_, seams_.log,
-                                std::move(creations_pending), NotifyOfCapture(*replicas_, hooks_),
-                                config_.segment_descriptors, config_.tail_cache_bytes,
-                                config_.checkpoint_key},
-      stored.mark);
-  segment_sink_ = std::make_unique<SegmentSink>(seams_.loop, *journal_, *replicas_);
 }
 
 void Shard::Start() {
   groups_->hooks().rest_ended = running_.Guard([this] { SendStatus(); });
   groups_->Start(on_fatal_);
-  checkpointer_->Start();
+  checkpointer().Start();
   scrub_->scrubber.SetOptions(ScrubOptionsOf(*image_, config_));
   leaders_->Start();
   mirrors_->Start();
@@ -259,6 +233,7 @@ void Shard::OnImage(const metadata::ImagePtr& image, const metadata::Delta& delt
   if (!delta.broker_configs.empty() || !delta.brokers.empty())
     ApplyCopyRates(*image, config_.self, config_.settings, groups_->snapshots());
   if (!delta.broker_configs.empty()) scrub_->scrubber.SetOptions(ScrubOptionsOf(*image, config_));
+  checkpoints_->OnImage(*image, delta);
   replicas_->OnImage(image, delta);
   mirrors_->OnImage(delta);
 }
@@ -297,7 +272,7 @@ void Shard::SendStatus() {
                   .is_at_rest = groups_->is_at_rest(),
                   .replicas = replicas_->count(),
                   .journal_end = journal_->AcknowledgedSequence()};
-  if (segment_sink_) now.symptoms = ObserveDisk();
+  if (checkpoints_) now.symptoms = ObserveDisk();
   if (uplink_) uplink_->Report(now.symptoms);
   const wal::JournalStatus journal = journal_->status();
   now.write_seconds = journal.write_seconds;
@@ -311,14 +286,18 @@ void Shard::SendStatus() {
   now.replicas_damaged =
       replicas_->fenced().size() - replicas_->fences().offline().size() + scrub.damaged_replicas;
   now.replicas_differing = scrub.differing_replicas;
+  now.fenced = replicas_->fences().groups();
+  if (checkpoints_ && checkpointer().BlocksJournal())
+    now.journal_problem = checkpointer().DescribeBlock();
   status_->Send([now = std::move(now)](ShardStatus& status) mutable { status = std::move(now); });
 }
 
 ShardSymptoms Shard::ObserveDisk() const {
   const wal::JournalStatus journal = journal_->status();
   return {.journal = {seams_.loop.Now(), journal.write_since, journal.commits},
-          .segment_write_hangs = segment_sink_->Hangs(),
-          .checkpoint_stalled = std::max(checkpointer_->Stalled(), backlog_replay_->Stalled()),
+          .segment_write_hangs = checkpoints_->segment_sink().Hangs(),
+          .checkpoint_stalled =
+              std::max(checkpoints_->checkpointer().Stalled(), backlog_replay_->Stalled()),
           .room = groups_->admission().disk_room()};
 }
 
@@ -330,9 +309,9 @@ void Shard::Decommission() {
 
 void Shard::TakeLastCheckpoint(Done<void> done) {
   if (ShardDirs* dirs = replicas_->dirs()) dirs->moves().StopAll();
-  checkpointer_->Run(Checkpointer::Purpose::kClosing,
+  checkpointer().Run(Checkpointer::Purpose::kClosing,
                      scope_.Guard([this, done = std::move(done)](Status checkpointed) mutable {
-                       checkpointer_->Stop();
+                       checkpointer().Stop();
                        running_.End();
                        state_.permit = {};
                        done(std::move(checkpointed));
@@ -341,7 +320,7 @@ void Shard::TakeLastCheckpoint(Done<void> done) {
 
 void Shard::Close(Done<void> done) {
   // The main loop does not wait for the last checkpoint of a shard that was silent.
-  checkpointer_->Stop();
+  checkpointer().Stop();
   running_.End();
   state_.permit = {};
   scrub_.reset();
@@ -357,8 +336,7 @@ void Shard::Abandon() {
   scope_.End();
   state_.permit = {};
   scrub_.reset();
-  segment_sink_.reset();
-  checkpointer_.reset();
+  checkpoints_.reset();
   if (replicas_) replicas_->Stop();
 }
 

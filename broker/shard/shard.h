@@ -27,12 +27,11 @@
 #include "broker/mirror/shard/shard_mirrors.h"
 #include "broker/model/sharded.h"
 #include "broker/recovery/shard/shard_survivor.h"
-#include "broker/replicas/checkpointer.h"
 #include "broker/replicas/replicas.h"
-#include "broker/replicas/segment_sink.h"
 #include "broker/scrub/scrub_progress.h"
 #include "broker/shard/exchange.h"
 #include "broker/shard/seams.h"
+#include "broker/shard/shard_checkpoints.h"
 #include "broker/shard/shard_gate.h"
 #include "broker/shard/shared_limits.h"
 #include "wal/journal/journal.h"
@@ -59,6 +58,7 @@ struct ShardConfig {
   std::size_t open_files_max = kOpenSegmentFilesMax;
   std::size_t segment_descriptors = 0;
   std::size_t share_read_bytes = 0;
+  std::size_t uncommitted_memory_bytes = SIZE_MAX;  // of all shards together
   TieringOptions tiering = {};
   SharedLimits limits = {};
 };
@@ -83,16 +83,6 @@ struct MainParts {
   Remote<raft::GroupManager> groups;  // with the peers and the leader states of the whole broker
   std::shared_ptr<FolderOwners> folders;
   FolderTable::OnRetired release_folder;
-};
-
-// What only the main shard needs. It calls these directly.
-struct MainShardHooks {
-  // The coordinator's state for a partition of an internal topic; null for others.
-  std::function<std::unique_ptr<PartitionState>(const metadata::PartitionRef&)> make_state;
-  // Some shard may not have journaled all that the applied image asks of it (SAFETY A3).
-  std::function<bool()> shards_are_behind;
-  // Called before the image is captured. The result runs once that is durable.
-  std::function<Thunk()> on_image_captured;
 };
 
 class Shard {
@@ -140,7 +130,7 @@ class Shard {
   wal::Journal& journal() { return *journal_; }
   raft::GroupManager& groups() { return *groups_; }
   Replicas& replicas() { return *replicas_; }
-  Checkpointer& checkpointer() { return *checkpointer_; }
+  Checkpointer& checkpointer() { return checkpoints_->checkpointer(); }
   ShardShares& shares() { return *shares_; }
   ShardTiering& tiering() { return *tiering_; }
   ShardSurvivor& survivor() { return *survivor_; }
@@ -153,8 +143,6 @@ class Shard {
 
  private:
   void MakeReplicas(const MainParts& main);
-  void WatchDataDirs();
-  void MakeCheckpointer(const Stored& stored);
   void MakeLeaders(const MainParts& main);
   void MakeScrub(const MainParts& main);
   ShardSymptoms ObserveDisk() const;
@@ -194,8 +182,7 @@ class Shard {
   std::unique_ptr<ShardLoad> load_;
   std::unique_ptr<ShardMirrors> mirrors_;
   std::unique_ptr<ScrubParts> scrub_;
-  std::unique_ptr<Checkpointer> checkpointer_;
-  std::unique_ptr<SegmentSink> segment_sink_;
+  std::unique_ptr<ShardCheckpoints> checkpoints_;
 };
 
 }  // namespace kronika::broker

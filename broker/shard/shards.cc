@@ -7,6 +7,7 @@
 
 #include "base/planted.h"
 #include "broker/shard/shard_uplink.h"
+#include "wal/journal/room.h"
 
 namespace kronika::broker {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 // Enough for the chunk that a consumer reads, and for the next one.
 constexpr std::size_t kShardDownloadCacheBytesMin = 16 << 20;
 
-// A stalled shard holds up the main journal's checkpoints, and only a restart can help.
+// A stalled shard keeps the image from being stored, and only a restart can help.
 constexpr Duration kStalledShardPatience = std::chrono::minutes(5);
 constexpr Duration kLastImagePatience = std::chrono::seconds(1);
 constexpr Duration kBehindPoll = std::chrono::milliseconds(5);
@@ -29,6 +30,10 @@ Mailbox::Ends ConnectMainShard(const BrokerSeams& seams) {
 Status Shards::Make(const JournalSet& set) {
   const BrokerSeams& seams = environment_.seams;
   if (set.size() > 1) limits_ = SharedLimits::ForSeveralShards();
+  // Never less than a broker without shards has.
+  const std::size_t of_journal = wal::UncommittedBytesMax(environment_.config.journal);
+  const std::size_t of_all = std::max(of_journal, environment_.config.uncommitted_memory_bytes);
+  if (of_all < of_journal * set.size()) limits_.uncommitted_entries.emplace(of_all, set.size());
   Mailbox::Ends ends = ConnectMainShard(seams);
   members_.push_back(
       {ends, std::make_unique<Shard>(seams, ConfigOf(kMainShard, set), ends.second)});
@@ -182,6 +187,12 @@ bool Shards::AreBehind() const {
   return std::ranges::any_of(members_, [](const Member& each) { return !each.behind.empty(); });
 }
 
+bool Shards::IsSilentAndBehind() const {
+  return sent_index_ >= awaited_index_ && std::ranges::any_of(members_, [](const Member& each) {
+           return !each.behind.empty() && each.ends.first->suspended();
+         });
+}
+
 Index Shards::JournaledIndex() const {
   Index out = environment_.image()->applied;
   for (const Member& member : members_) {
@@ -201,7 +212,7 @@ void Shards::OnLeaderState(const raft::LeaderState& state) {
 }
 
 void Shards::PublishState() {
-  all_.SendAll([state = environment_.state()](Shard& shard) { shard.OnState(state); });
+  all_.SendToRunning([state = environment_.state()](Shard& shard) { shard.OnState(state); });
   if (network_.size() == 0) return;
   for (const Member& member : members_) member.ends.first->FlushNow();
   network_.PublishImage();

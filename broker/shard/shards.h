@@ -88,6 +88,8 @@ class Shards {
   // its journal is all that says whose they are (replicas/start/start_plan.h).
   void AwaitImage(Index index) { awaited_index_ = index; }
   bool AreBehind() const;
+  // One that is behind is silent, so that may last.
+  bool IsSilentAndBehind() const;
   // Up to where the journals have what the records ask for.
   Index JournaledIndex() const;
 

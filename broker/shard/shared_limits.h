@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "broker/kafka/request/early_refusals.h"
 #include "broker/replicas/replicas.h"
@@ -39,6 +40,8 @@ struct SharedLimits {
   SharedUsage share_windows = {};
   SharedUsage dead_letter_batches = {};
   SharedPace dir_moves = {};
+  // None: the journals' own limits keep them within the budget.
+  std::optional<SharedBytes> uncommitted_entries = std::nullopt;
   std::shared_ptr<EarlyRefusals> early_refusals = std::make_shared<EarlyRefusals>();
 };
 

@@ -60,6 +60,7 @@ broker::BrokerConfig WithinBudget(const config::MemoryBudget& budget,
   out.share_read_bytes = budget.share_reads;
   out.storage_cache_bytes = budget.storage_cache;
   out.upload_bytes = budget.uploads;
+  out.uncommitted_memory_bytes = budget.reserved / 2;
   out.mirror_memory_bytes = std::clamp<std::uint64_t>(budget.reserved / 4, 8 << 20, 128 << 20);
   out.telemetry_memory_bytes = std::clamp<std::uint64_t>(budget.reserved / 8, 4 << 20, 128 << 20);
   out.group_memory_bytes = std::max<std::uint64_t>(budget.total / 4, 256 << 20);

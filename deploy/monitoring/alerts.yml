@@ -125,7 +125,9 @@ groups:
           runbook: docs/reference/alerts.md#kronikadatadiroffline
 
       - alert: KronikaReplicaDamaged
-        expr: (kronika_replicas_fenced + kronika_replicas_damaged or kronika_replicas_fenced) > 0
+        expr: >-
+          (kronika_replicas_fenced - kronika_replicas_offline or kronika_replicas_fenced)
+          + (kronika_replicas_damaged or 0 * kronika_replicas_fenced) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -311,6 +313,7 @@ groups:
         expr: >-
           kronika_health_warning{kind=~"broker_unfit|repair_blocked|move_set_aside|mirror_failing|schema_registry"} == 1
           or kronika_health_warning{kind=~"kerberos_failing|token_secret_differs|compaction_failing"} == 1
+          or kronika_health_warning{kind=~"shard_stalled|journal_full|snapshot_lacks_room"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:

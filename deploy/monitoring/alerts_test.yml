@@ -229,6 +229,8 @@ tests:
     input_series:
       - {series: 'kronika_replicas_fenced{job="kronika", instance="a"}', values: '2x30'}
       - {series: 'kronika_replicas_fenced{job="kronika", instance="b"}', values: '0x30'}
+      - {series: 'kronika_replicas_fenced{job="kronika", instance="c"}', values: '4x30'}
+      - {series: 'kronika_replicas_offline{job="kronika", instance="c"}', values: '4x30'}
     alert_rule_test:
       - {alertname: KronikaReplicaDamaged, eval_time: 4m, exp_alerts: []}
       - alertname: KronikaReplicaDamaged

@@ -126,9 +126,9 @@ void Election::Abandon() {
   if (campaigns) owner_.BecomeFollower(state_.term(), {});
 }
 
-void Election::StandAside() {
-  stands_aside_ = true;
-  Abandon();
+void Election::StandAside(bool holds) {
+  stands_aside_ = holds;
+  if (holds) Abandon();
 }
 
 void Election::OnNewTerm() {

@@ -48,7 +48,7 @@ class Election {
   void CancelDeferredCampaign() { campaign_when_applied_ = false; }
   // Ends a campaign that is under way.
   void Abandon();
-  void StandAside();
+  void StandAside(bool holds);
   void OnNewTerm();
   void OnBecameFollower();
 

@@ -186,8 +186,8 @@ Status Node::TransferLeadership(ReplicaId to) {
   return impl_->leading->TransferLeadership(to);
 }
 
-void Node::StandAside() {
-  impl_->election.StandAside();
+void Node::StandAside(bool holds) {
+  impl_->election.StandAside(holds);
 }
 
 void Node::StepDown() {

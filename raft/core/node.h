@@ -147,9 +147,9 @@ class Node {
   // Hands over once `to` has everything; until then, and until an election timeout passed without
   // it, nothing is proposed (thesis §3.10). status().transfer_to tells while it is under way.
   Status TransferLeadership(ReplicaId to);
-  // From now on this replica does not campaign and takes no leadership that is handed over to it;
-  // it goes on to vote and to follow. What it leads it leads on.
-  void StandAside();
+  // While it holds, this replica does not campaign and takes no leadership that is handed over to
+  // it; it goes on to vote and to follow. What it leads it leads on.
+  void StandAside(bool holds = true);
   // A leader stops leading and lets the voter with the longest log campaign at once.
   void StepDown();
   // A leader whose term is not above `floor` stands for election again, in the term after `floor`

@@ -112,6 +112,17 @@ void AppliedState::CheckpointBetween(Done<Checkpointed> done) {
   wrote_since_checkpoint_ = true;
 }
 
+void AppliedState::OnStored(Index applied) {
+  logged_creation_.reset();
+  if (applied >= logged_install_) logged_install_ = {};
+}
+
+void AppliedState::RepeatRecords(Done<void> done) {
+  GroupWrite write{.group = group_.id(), .created = logged_creation_, .repeats = true};
+  write.raft.hard_state = stored_;
+  store_.Append(std::move(write), std::move(done));
+}
+
 bool AppliedState::MayInstall(BrokerId leader, const LogStart& start) {
   const auto from = node_.DivergenceFrom(start);
   if (from) host_.Diverged({group_.id(), leader, *from, true});
@@ -142,6 +153,7 @@ void AppliedState::AdoptInstall(LogStart start, std::string manifest, Done<void>
     });
   }
   adopting_ = true;
+  logged_install_ = start.index;
   wrote_since_checkpoint_ = true;
   GroupWrite write{.group = group_.id(), .installed = Installed{start, manifest}};
   store_.Append(std::move(write), [this, self = group_.weak_from_this(), start, manifest,

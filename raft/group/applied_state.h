@@ -69,7 +69,20 @@ class AppliedState {
   // Whether anything was written to the log, or applied, since the last Checkpoint call.
   bool wrote_since_checkpoint() const { return wrote_since_checkpoint_; }
 
+  // A batch of Checkpoint() with that index is in the store.
+  void OnStored(Index applied);
+  // A checkpoint may pass over a group that it cannot capture. The log store then keeps the group's
+  // entries, and RepeatRecords() writes its other records again. An install's cannot be, since it
+  // ends the log before it.
+  bool may_be_passed_over() const { return logged_install_ == Index(); }
+  void RepeatRecords(Done<void> done);
+
   // The rest is for the group.
+  void SetOnlyLogged(std::optional<Created> creation, Index install) {
+    logged_creation_ = std::move(creation);
+    logged_install_ = install;
+  }
+  const std::optional<Created>& logged_creation() const { return logged_creation_; }
   void OnWritten() { wrote_since_checkpoint_ = true; }
   void OnCommitted(std::vector<Entry>& committed);
   // Applies what is committed, up to `durable`. Whether there was anything.
@@ -103,6 +116,9 @@ class AppliedState {
   bool adopting_ = false;   // from the call of AdoptInstall to its end
   bool swapping_ = false;   // its record is durable
   Thunk swap_;              // waits for the end of a capture
+  // These two until a checkpoint has stored what they say.
+  std::optional<Created> logged_creation_;
+  Index logged_install_;
 };
 
 }  // namespace kronika::raft

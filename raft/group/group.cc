@@ -49,7 +49,7 @@ Group::Group(const GroupEnvironment& environment, GroupSpec spec,
       id_(spec.id),
       generation_(spec.generation),
       self_(spec.self),
-      created_(std::move(spec.created)),
+      first_life_(spec.created.has_value()),
       succeeds_(spec.succeeds),
       hard_state_(spec.recovered.hard_state),
       account_(environment.admission, spec.id, spec.recovered.entries),
@@ -57,6 +57,8 @@ Group::Group(const GroupEnvironment& environment, GroupSpec spec,
       status_(node_.status()),
       applied_(environment, *this, node_, hard_state_, std::move(state_machine)) {
   account_.CountCommitted(node_.commit());
+  applied_.SetOnlyLogged(std::move(first_life_ ? spec.created : spec.logged_creation),
+                         spec.logged_install);
 }
 
 Group::~Group() {
@@ -67,9 +69,8 @@ Group::~Group() {
 
 void Group::Start() {
   CheckOnLoop(loop_);
-  if (!created_) return Activate();
-  first_life_ = true;
-  store_.Append({.group = id_, .created = std::move(created_), .removed = succeeds_},
+  if (!first_life_) return Activate();
+  store_.Append({.group = id_, .created = applied_.logged_creation(), .removed = succeeds_},
                 [self = weak_from_this()](Status written) {
                   auto group = self.lock();
                   if (!group) return;
@@ -249,8 +250,12 @@ Status Group::TransferLeadership(BrokerId to) {
   return {};
 }
 
-void Group::StandAside() {
-  node_.StandAside();  // which says nothing new to a replica at rest
+void Group::StandAside(AsideFor reason, bool holds) {
+  const std::uint8_t bit = std::to_underlying(reason);
+  if (holds == ((aside_for_ & bit) != 0)) return;
+  aside_for_ ^= bit;
+  node_.StandAside(aside_for_ != 0);  // which says nothing new to a replica at rest
+  if (aside_for_ == 0 && active_ && !status_.leader.valid()) CampaignIfFirst();
   if (!asleep()) host_.MarkDirty(*this);
 }
 

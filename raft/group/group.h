@@ -32,6 +32,11 @@ enum class Silence : std::uint8_t {
   kAll,    // nor acknowledges anything
 };
 
+enum class AsideFor : std::uint8_t {
+  kShutdown = 1,
+  kClosedLog = 2,  // as a leader it could not serve
+};
+
 struct Divergence {
   GroupId group;
   BrokerId peer = kNoBroker;
@@ -87,6 +92,10 @@ struct GroupSpec {
   // Its state machine has yet to apply a backlog up to `recovered.start`. The manager does not
   // start the group then: whoever applies the backlog does.
   bool has_backlog = false;
+  // Of an earlier start, and so far only in the log store: the replica's first record, and the
+  // index of an install.
+  std::optional<Created> logged_creation = std::nullopt;
+  Index logged_install = {};
 };
 
 class Group : public std::enable_shared_from_this<Group> {
@@ -137,7 +146,9 @@ class Group : public std::enable_shared_from_this<Group> {
   void Campaign(std::optional<Term> above = std::nullopt);
   // As Node's. Hands over to the voter of that broker: kInvalidArgument if there is none.
   Status TransferLeadership(BrokerId to);
-  void StandAside();
+  // As Node's, for as long as any reason holds. Afterwards the first voter of a group without a
+  // leader campaigns at once.
+  void StandAside(AsideFor reason = AsideFor::kShutdown, bool holds = true);
   // True once for any number of calls until Process() runs: to be queued for it once.
   bool MarkQueued() { return !std::exchange(queued_, true); }
   void Process();
@@ -185,7 +196,8 @@ class Group : public std::enable_shared_from_this<Group> {
   bool uses_main_link_ = id_ == kMetadataGroup;
   const Generation generation_;
   const ReplicaId self_;
-  std::optional<Created> created_;
+  const bool first_life_;
+  std::uint8_t aside_for_ = 0;  // the bits of AsideFor
   const bool succeeds_;
   HardState hard_state_;  // as last handed to the log store
   Term led_term_;         // told as gained
@@ -198,7 +210,6 @@ class Group : public std::enable_shared_from_this<Group> {
   bool aside_ = false;
   int rested_ = 0;  // times in a row
   Index slept_at_;  // the last index when it last fell asleep
-  bool first_life_ = false;
   int pre_vote_repeats_left_ = 0;
   Index proposed_control_;  // the last control entry that was proposed here
   PendingReads reads_;

@@ -76,7 +76,8 @@ wal::BacklogTypes JournalBacklogTypes() {
 }
 
 void JournalLogStore::Append(GroupWrite write, Done<void> done) {
-  wal::JournalWrite out{.group = write.group, .removed = write.removed};
+  wal::JournalWrite out{
+      .group = write.group, .removed = write.removed, .is_awaited = write.repeats};
   if (write.created) {
     out.created = wal::JournalCreated{.generation = write.created->generation,
                                       .broker = write.created->self.broker,

@@ -46,6 +46,7 @@ struct GroupWrite {
   std::optional<Installed> installed;
   bool removed = false;  // the group's records before this one no longer count
   Write raft;            // id is not interpreted here
+  bool repeats = false;  // only what earlier writes have said, for a checkpoint that waits for it
 };
 
 // Committed entries that a start has left in the log store, to keep them out of memory.

@@ -14,13 +14,13 @@ Status WriteAdmission::RoomOnDisk() const {
 
 Status WriteAdmission::RoomFor(GroupId group) const {
   if (!lacks_room_ || !lacks_room_(group)) return {};
-  return Fail(ErrorCode::kBusy, "the disk of the replica's data directory is nearly full");
+  return Fail(ErrorCode::kBusy, "the replica's disk is nearly full, or its folder is not free yet");
 }
 
 Status WriteAdmission::Admit(std::size_t bytes, EntriesOf whose) const {
   bytes += admitted_;
   const bool others = uncommitted_ + admitted_ > 0;
-  if (whose == EntriesOf::kOwnProposal && others && uncommitted_ + bytes > uncommitted_bytes_max_) {
+  if (whose == EntriesOf::kOwnProposal && others && uncommitted_ + bytes > UncommittedMax()) {
     return Fail(ErrorCode::kBusy, "uncommitted entries have reached their limit of journal space");
   }
   if (whose == EntriesOf::kLeader) KRONIKA_TRY(RoomOnDisk());
@@ -28,9 +28,9 @@ Status WriteAdmission::Admit(std::size_t bytes, EntriesOf whose) const {
 }
 
 bool WriteAdmission::IsReservedForOthers(std::size_t bytes, std::size_t group_bytes) const {
-  const std::size_t reserve = uncommitted_bytes_max_ / 4;
-  return group_bytes > reserve / 128 &&
-         uncommitted_ + admitted_ + bytes > uncommitted_bytes_max_ - reserve;
+  const std::size_t most = UncommittedMax();
+  const std::size_t reserve = most / 4;
+  return group_bytes > reserve / 128 && uncommitted_ + admitted_ + bytes > most - reserve;
 }
 
 WriteAccount::WriteAccount(WriteAdmission& admission, GroupId group,

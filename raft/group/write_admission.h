@@ -8,11 +8,15 @@
 // 3. The entries of the metadata group are always admitted.
 // 4. The last quarter of that share is for groups that have little uncommitted, so that those which
 //    cannot commit leave room for the others.
+// 5. Those entries are in memory, too. The share shrinks to what other shards leave of that.
 #pragma once
 
+#include <algorithm>
 #include <functional>
+#include <optional>
 #include <utility>
 
+#include "base/limits/shared_bytes.h"
 #include "base/queue.h"
 #include "raft/group/log_store.h"
 #include "raft/wire/disk_room.h"
@@ -33,6 +37,8 @@ class WriteAdmission {
   WriteAdmission(const LogStore& store, std::size_t uncommitted_bytes_max)
       : store_(store), uncommitted_bytes_max_(uncommitted_bytes_max) {}
 
+  // Before the first entry.
+  void ShareMemory(const SharedBytes& memory) { memory_.emplace(memory); }
   // While the disk is nearly full, what leaders elsewhere send is refused, snapshots included.
   void SetDiskRoom(std::function<DiskRoom()> asked) { disk_room_ = std::move(asked); }
   DiskRoom disk_room() const { return disk_room_ ? disk_room_() : DiskRoom::kUnsaid; }
@@ -47,14 +53,23 @@ class WriteAdmission {
 
   void OnAdmitted(std::size_t bytes) { admitted_ += bytes, admitted_total_ += bytes; }
   void OnAppended(std::size_t bytes) { admitted_ -= bytes; }
-  void AddUncommitted(std::size_t bytes) { uncommitted_ += bytes; }
-  void RemoveUncommitted(std::size_t bytes) { uncommitted_ -= bytes; }
+  void AddUncommitted(std::size_t bytes) { SetUncommitted(uncommitted_ + bytes); }
+  void RemoveUncommitted(std::size_t bytes) { SetUncommitted(uncommitted_ - bytes); }
   // Bytes since the start, taken as a leader or as a follower.
   std::uint64_t admitted_total() const { return admitted_total_; }
   const LogStore& store() const { return store_; }
 
  private:
+  std::size_t UncommittedMax() const {
+    return memory_ ? std::min(uncommitted_bytes_max_, memory_->Limit()) : uncommitted_bytes_max_;
+  }
+  void SetUncommitted(std::size_t bytes) {
+    uncommitted_ = bytes;
+    if (memory_) memory_->Set(bytes);
+  }
+
   const LogStore& store_;
+  std::optional<LoopBytes> memory_;
   const std::size_t uncommitted_bytes_max_;
   std::function<DiskRoom()> disk_room_;
   std::function<bool(GroupId)> lacks_room_;

@@ -159,8 +159,10 @@ class Judgement {
     for (const auto replica : partition.replicas) {
       const DirState dir = StateOfDir(replica, {topic, partition.index});
       if (dir == DirState::kOffline) ++in_offline_dirs_[replica];
-      const bool out = missing_.contains(replica) || dir == DirState::kOffline ||
-                       std::ranges::find(partition.offline, replica) != partition.offline.end();
+      // Metadata lists a corrupt replica as offline, too, but that needs other advice.
+      const bool out =
+          missing_.contains(replica) || dir == DirState::kOffline ||
+          (std::ranges::contains(partition.offline, replica) && !view_.damaged.contains(replica));
       if (out) {
         offline.push_back(replica);
         continue;
@@ -286,7 +288,7 @@ class Judgement {
                             Plural(count, "corrupt replica") +
                             ", not repaired yet; run `kronika cluster check` for details");
     }
-    out.reasons.insert(out.reasons.end(), view_.bucket_losses.begin(), view_.bucket_losses.end());
+    out.reasons.insert(out.reasons.end(), view_.faults.begin(), view_.faults.end());
     const std::size_t there = view_.info.brokers.size() - view_.silent.size();
     if (there < view_.brokers_expected) {
       out.reasons.push_back(std::to_string(there) + " of " +

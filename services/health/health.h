@@ -40,7 +40,7 @@ struct HealthView {
   std::map<std::int32_t, client::DataDirs> impaired = {};
   // Those brokers that did not list their replicas: no partition is blamed on their directories.
   std::set<std::int32_t> without_lists = {};
-  std::vector<std::string> bucket_losses = {};  // the brokers' warnings of missing objects
+  std::vector<std::string> faults = {};  // the brokers' warnings of lost objects or stopped writes
 };
 
 struct PartitionProblem {

@@ -40,7 +40,8 @@ void AddCatchUpsAndWarnings(const kafka::DescribeLogDirsResponse& answer, Health
   for (const auto& each : answer.catch_ups)
     view.catch_ups.push_back({each.broker_id, each.partitions, each.bytes_left, each.seconds_left});
   for (const auto& each : answer.warnings) {
-    auto& lines = each.kind == "objects_lost" ? view.bucket_losses : view.warnings;
+    const bool is_fault = each.kind == "objects_lost" || each.condition == "stops_writes";
+    auto& lines = is_fault ? view.faults : view.warnings;
     if (!std::ranges::contains(lines, each.text)) lines.push_back(each.text);
     if (each.condition == "disk_shortage") view.shortages.emplace(each.broker_id, each.text);
     if (each.condition == "disk_hangs") view.hanging.emplace(each.broker_id, each.text);

@@ -40,7 +40,7 @@ WritePriority PriorityOf(const JournalWrite& write) {
   const bool own_entries = write.group == kMetadataGroup || write.protocol_only;
   if (!write.entries.empty() && !own_entries) return WritePriority::kOrdinary;
   // No checkpoint passes a creation or an install that is not durable (SAFETY A3, A8).
-  const bool awaited = write.created || write.installed || write.removed;
+  const bool awaited = write.is_awaited || write.created || write.installed || write.removed;
   return awaited && write.entries.empty() ? WritePriority::kAwaited : WritePriority::kReserve;
 }
 
@@ -255,7 +255,7 @@ void Journal::MakeRoomBeside(const std::vector<GroupId>& groups) {
   for (const GroupId group : groups) bytes += parts_->index.BytesNeededBy(group);
   if (bytes <= options.files * options.file_bytes / 16) return;
   // Moving them forward takes more than their bytes (room.h).
-  parts_->files.AddWanted((bytes + bytes / 2) / options.file_bytes + 1);
+  parts_->files.WantAdditional((bytes + bytes / 2) / options.file_bytes + 1);
 }
 
 void Journal::Close(Done<void> done) {

@@ -179,6 +179,7 @@ class Journal {
   void TakePayloads(GroupId group, std::vector<JournalEntry> entries, Done<void> done);
   // No checkpoint will release the entries of these groups for a long time. If they are many, the
   // journal gets more files until it is closed, so that the other groups keep their room.
+  // Several calls do not add up.
   void MakeRoomBeside(const std::vector<GroupId>& groups);
 
   // Waits for everything taken, seals, and takes nothing more.

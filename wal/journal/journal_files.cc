@@ -162,8 +162,8 @@ void JournalFiles::KeepWhole(std::move_only_function<void()> on_new_file,
 }
 
 // Fills what is missing, one file after the other; a full disk is tried again later.
-void JournalFiles::AddWanted(std::size_t count) {
-  added_ += count;
+void JournalFiles::WantAdditional(std::size_t count) {
+  added_ = std::max(added_, count);
   Maintain();
 }
 

@@ -69,8 +69,8 @@ class JournalFiles {
   // From now on missing files of the configured size are filled and others removed when free.
   void KeepWhole(std::move_only_function<void()> on_new_file,
                  std::move_only_function<void(std::uint32_t number)> on_removed);
-  // So many more than options.files are kept from now on.
-  void AddWanted(std::size_t count);
+  // At least so many more than options.files are kept from now on.
+  void WantAdditional(std::size_t count);
   std::size_t wanted() const { return options_.files + added_; }
 
   JournalFile* current() { return has_current_ ? &live_.back() : nullptr; }

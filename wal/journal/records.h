@@ -66,6 +66,7 @@ struct JournalWrite {
   // The entries are the protocol's own (no-ops, memberships): without them nothing would ever be
   // committed, so they may use the room that is kept for votes.
   bool protocol_only = false;
+  bool is_awaited = false;  // by a checkpoint, so it may use the room that is kept for that
 };
 
 // A place in the chain: the sequence of a group commit.

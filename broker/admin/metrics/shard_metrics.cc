@@ -107,6 +107,7 @@ ShardMetrics ReadShardMetrics(Shard& shard) {
   out.leaderships_gained = groups.turns().leaderships_gained();
   out.transfers = shard.leaders().transfers.counters();
   out.fenced_replicas = replicas.fenced().size();
+  out.offline_replicas = replicas.fences().offline().size();
   out.duplicates = replicas.counters().duplicates;
   out.tail_cache_bytes = replicas.tail_cache_bytes();
   out.compaction = replicas.compactor().counters();
@@ -129,6 +130,7 @@ void ShardMetrics::Add(const ShardMetrics& other) {
              &raft::LeadershipCounters::by_transfer);
   AddTo(transfers, other.transfers);
   fenced_replicas += other.fenced_replicas;
+  offline_replicas += other.offline_replicas;
   duplicates += other.duplicates;
   tail_cache_bytes += other.tail_cache_bytes;
   AddTo(compaction, other.compaction);

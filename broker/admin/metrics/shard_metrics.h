@@ -30,6 +30,7 @@ struct ShardMetrics {
   raft::LeadershipCounters leaderships_gained;
   TransferCounters transfers;
   std::size_t fenced_replicas = 0;
+  std::size_t offline_replicas = 0;  // those of them in an offline data directory
   std::uint64_t duplicates = 0;
   std::size_t tail_cache_bytes = 0;
   CompactionCounters compaction;

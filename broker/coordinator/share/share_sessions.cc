@@ -42,15 +42,14 @@ void ShareSessions::Close(const ShareSessionKey& key) {
   sessions_.erase(key);
   partitions_ -= std::exchange(session->partitions, {}).size();
   if (session->end_fetch) session->end_fetch();
-  shards_.SendAll([group = session->key.group, holder = session->holder](ShardShares& shard) {
+  shards_.SendToRunning([group = session->key.group, holder = session->holder](ShardShares& shard) {
     shard.ReleaseAll(group, holder);
   });
 }
 
 void ShareSessions::ExtendLocks(const ShareSession& session, Duration by) const {
-  shards_.SendAll([group = session.key.group, holder = session.holder, by](ShardShares& shard) {
-    shard.ExtendLocks(group, holder, by);
-  });
+  shards_.SendToRunning([group = session.key.group, holder = session.holder,
+                         by](ShardShares& shard) { shard.ExtendLocks(group, holder, by); });
 }
 
 }  // namespace kronika::broker

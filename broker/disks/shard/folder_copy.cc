@@ -133,6 +133,7 @@ void FolderCopy::CopySome() {
 void FolderCopy::Read(std::size_t bytes) {
   Copied& copied = copied_.at(jobs_.front().name);
   auto write = [this, &copied](Result<Slice> read) {
+    if (!read && read.error().code == ErrorCode::kIo) read.error().code = ErrorCode::kCorruption;
     if (!read) return End(std::unexpected(std::move(read).error()));
     const std::uint64_t position = copied.valid;
     if (read->empty()) {  // it was cut since the listing

@@ -104,6 +104,7 @@ void FolderMove::Freeze() {
 void FolderMove::AwaitQuiet() {
   if (access_->is_quiet()) return CopyRest();
   if (scope_.Now() - frozen_at_ > kQuietPatience) return TryAgain();
+  environment_.files.RecallWaiting(folder_);
   scope_.RunAfter(kQuietPoll, [next = Then(&FolderMove::AwaitQuiet)]() mutable { next({}); });
 }
 
@@ -135,9 +136,7 @@ void FolderMove::SyncOriginals() {
 void FolderMove::TryAgain() {
   Release();
   const Status may_go_on =
-      ++attempts_ < kAttemptsMax
-          ? Status()
-          : std::unexpected(Busy("its files stay in use, or wait for disk space"));
+      ++attempts_ < kAttemptsMax ? Status() : std::unexpected(Busy("its files stay in use"));
   scope_.RunAfter(kAttemptPause,
                   [may_go_on, next = Then(&FolderMove::CopyRound)]() mutable { next(may_go_on); });
 }

@@ -11,6 +11,8 @@
 //    not name (placement_start.h).
 // 3. Reads are never held. Other calls are for ten seconds at most, unless the store is slow.
 // 4. An install is not moved. The move then ends with kBusy, and has to begin anew.
+// 5. A call that waits for room in the original is held like the others, and made in the copy.
+// 6. If the original cannot be read, the move ends with kCorruption.
 #pragma once
 
 #include <functional>

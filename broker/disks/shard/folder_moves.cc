@@ -58,7 +58,7 @@ std::optional<ReplicaPlace::Move> FolderMoves::Find(const std::string& folder) c
   const auto running = running_.find(folder);
   const bool copies =
       running != running_.end() && running->second->target() == request->second.target;
-  return {{request->second.target, copies ? running->second->copied_bytes() : 0}};
+  return {{request->second.target, copies ? running->second->copied_bytes() : 0, copies}};
 }
 
 void FolderMoves::Enqueue(const std::string& folder) {
@@ -117,6 +117,8 @@ void FolderMoves::OnEnded(const std::string& folder, DataDirId target, const Sta
       Enqueue(folder);
     } else if (outcome.error().code == ErrorCode::kBusy) {
       RetryLater(folder, outcome.error());
+    } else if (outcome.error().code == ErrorCode::kCorruption && !request.was_repaired) {
+      RetryAfterRepair(folder, outcome.error());
     } else {
       GiveUp(folder, outcome.error().Describe());
     }
@@ -136,6 +138,21 @@ void FolderMoves::RetryLater(const std::string& folder, const Error& why) {
                           placements().dirs()[request.target].path, why.text);
   }
   environment_.on_stalled(request.group);
+}
+
+void FolderMoves::RetryAfterRepair(const std::string& folder, const Error& damage) {
+  Request& request = requests_.at(folder);
+  request.was_repaired = true;
+  stalled_.insert(folder);
+  environment_.log.Warn("{}: cannot be read for its move: {}; checking and repairing it first",
+                        folder, damage.Describe());
+  auto go_on = [this, folder, group = request.group](const Status& repaired) {
+    const auto found = requests_.find(folder);
+    if (found == requests_.end() || found->second.group != group || running_.contains(folder))
+      return;
+    repaired ? Enqueue(folder) : GiveUp(folder, repaired.error().Describe());
+  };
+  environment_.repair(request.group, scope_.Guard(go_on));
 }
 
 void FolderMoves::EndRequest(const std::string& folder) {

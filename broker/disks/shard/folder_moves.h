@@ -2,7 +2,8 @@
 // and the few that are under way.
 //
 // On the shard's loop. A request is in the folder's record, so after a restart it begins anew.
-// It ends when the replica has arrived or is gone, or when the target cannot take it.
+// It ends when the replica has arrived or is gone, when the target cannot take it, or
+// when it has damage that cannot be repaired.
 #pragma once
 
 #include <deque>
@@ -31,6 +32,8 @@ class FolderMoves {
     std::function<std::string(DataDirId, GroupId, std::uint64_t copied_bytes)> obstacle;
     // After each attempt, once the replica has been too busy to move for about a minute.
     std::function<void(GroupId)> on_stalled;
+    // Reads the whole replica, and repairs what is damaged. It fails if damage is left.
+    std::function<void(GroupId, Done<void>)> repair;
   };
 
   explicit FolderMoves(Environment environment) : environment_(std::move(environment)) {}
@@ -53,6 +56,7 @@ class FolderMoves {
     DataDirId target = kFirstDataDir;
     Duration pause = {};  // after the last attempt
     bool is_queued = false;
+    bool was_repaired = false;
   };
 
   Placements& placements() const { return *environment_.move.files.placements(); }
@@ -62,6 +66,7 @@ class FolderMoves {
   void Watch();
   void OnEnded(const std::string& folder, DataDirId target, const Status& outcome);
   void RetryLater(const std::string& folder, const Error& why);
+  void RetryAfterRepair(const std::string& folder, const Error& damage);
   void EndRequest(const std::string& folder);
   void GiveUp(const std::string& folder, const std::string& why);
 

@@ -28,7 +28,8 @@ FolderMove::Environment MoveEnvironmentOf(const ShardDirs::Environment& environm
 ShardDirs::ShardDirs(Environment environment)
     : environment_(std::move(environment)),
       moves_({MoveEnvironmentOf(environment_), environment_.log,
-              std::bind_front(&ShardDirs::ObstacleTo, this), environment_.on_move_stalled}) {}
+              std::bind_front(&ShardDirs::ObstacleTo, this), environment_.on_move_stalled,
+              environment_.repair}) {}
 
 // Every replica also needs the first directory, for its manifest.
 const DiskState& ShardDirs::DiskOf(DataDirId dir) const {
@@ -95,6 +96,23 @@ KafkaError ShardDirs::Move(const std::string& folder, GroupId group, DataDirId t
   }
   moves_.Want(folder, group, target);
   return KafkaError::kNone;
+}
+
+Result<SnapshotRoom::Claim> ShardDirs::ClaimRoom(const std::string& folder, GroupId group,
+                                                 std::uint64_t bytes) {
+  const std::vector<DiskState>& disks = *environment_.dirs.disks;
+  const DataDirId own = placements().Find(folder).dir;
+  auto claim = disks[own].snapshot_room().TryClaim(group, bytes);
+  if (claim || claim.error().code != ErrorCode::kNoSpace || moves_.Find(folder) ||
+      environment_.image().balance_mode != metadata::BalanceMode::kFull)
+    return claim;
+  for (DataDirId dir = 0; dir < disks.size(); ++dir) {
+    if (dir == own || SuitabilityOf(dir) != DirSuitability::kGood) continue;
+    if (disks[dir].usable_bytes() <= bytes + environment_.bytes_of(group)) continue;
+    moves_.Want(folder, group, dir);
+    break;
+  }
+  return claim;
 }
 
 }  // namespace kronika::broker

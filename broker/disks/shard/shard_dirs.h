@@ -37,6 +37,7 @@ class ShardDirs final : public ReplicaDirs {
     std::function<void(const std::string& folder)> close_idle_files;
     std::function<void(GroupId, DataDirId)> on_switched;
     std::function<void(GroupId)> on_move_stalled;
+    std::function<void(GroupId, Done<void>)> repair;  // as FolderMoves'
   };
 
   explicit ShardDirs(Environment environment);
@@ -52,10 +53,15 @@ class ShardDirs final : public ReplicaDirs {
   void Release(const std::string& folder, GroupId group);
 
   const DiskState& DiskOf(DataDirId dir) const override;
+  const DiskState& OwnDiskOf(const std::string& folder) const override {
+    return (*environment_.dirs.disks)[placements().Find(folder).dir];
+  }
   std::optional<ReplicaPlace::Move> FindMove(const std::string& folder) const override {
     return moves_.Find(folder);
   }
   KafkaError Move(const std::string& folder, GroupId group, DataDirId target) override;
+  Result<SnapshotRoom::Claim> ClaimRoom(const std::string& folder, GroupId group,
+                                        std::uint64_t bytes) override;
 
  private:
   DirSuitability SuitabilityOf(DataDirId dir) const;

@@ -1,5 +1,6 @@
 // UpdateFeatures (key 57), versions 0-2: any broker takes it; the controller raises the cluster's
-// metadata version once every registered broker knows it.
+// metadata version once every registered broker knows it. The answer waits until all live brokers
+// act by the new version, so that the client's next request meets its rules everywhere.
 //
 //   v1   only asks whether it can be done; the kind of the change
 //   v2   only the error of the whole request; before, each feature repeats it
@@ -94,12 +95,18 @@ void Answer(const Services& services, const RequestContext& context,
   }
   const op::RaiseVersion::Request call{.version = static_cast<std::uint32_t>(wanted),
                                        .validate_only = request->validate_only};
+  auto answer = [features, version = context.version,
+                 reply = std::move(reply)](const Status& raised) mutable {
+    reply(Tell(features, version, raised ? KafkaError::kNone : ToKafka(raised.error()),
+               raised ? "" : raised.error().text));
+  };
+  const Instant deadline = DeadlineOf(services, *request);
   services.admin->Call<op::RaiseVersion>(
-      *context.caller, call, DeadlineOf(services, *request),
-      [features, version = context.version,
-       reply = std::move(reply)](const Result<Nothing>& raised) mutable {
-        reply(Tell(features, version, raised ? KafkaError::kNone : ToKafka(raised.error()),
-                   raised ? "" : raised.error().text));
+      *context.caller, call, deadline,
+      [&services, call, deadline, answer = std::move(answer)](Result<Nothing> raised) mutable {
+        if (!raised) return answer(std::unexpected(std::move(raised).error()));
+        if (call.validate_only) return answer({});
+        services.await_applied(deadline - services.loop->Now(), std::move(answer));
       });
 }
 

@@ -97,7 +97,9 @@ void ShareFetchCall::BeginInShards(Holder holder, const ShareAcks& acks) {
   const auto wake = [call = weak_from_this()] {
     if (const auto self = call.lock()) self->BeginRoundSoon();
   };
-  for (const Part& part : parts_) {
+  for (Part& part : parts_) {
+    part.has_begun = !shards_[part.shard].is_silent();
+    if (!part.has_begun) continue;
     ShardShareFetch::Request request{group_, holder, asked_, part.partitions};
     shards_[part.shard].Send(
         [id = id_, request = std::move(request), acknowledged, wake](ShardShares& shard) mutable {
@@ -110,8 +112,10 @@ void ShareFetchCall::BeginInShards(Holder holder, const ShareAcks& acks) {
 
 void ShareFetchCall::EndInShards() {
   if (broker_.ended()) return;
-  for (const Part& part : std::exchange(parts_, {}))
-    shards_[part.shard].Send([id = id_](ShardShares& shard) { shard.EndFetch(id); });
+  for (const Part& part : std::exchange(parts_, {})) {
+    if (part.has_begun)
+      shards_[part.shard].Send([id = id_](ShardShares& shard) { shard.EndFetch(id); });
+  }
 }
 
 void ShareFetchCall::BeginRound() {
@@ -147,6 +151,8 @@ void ShareFetchCall::BeginRoundSoon() {
 
 void ShareFetchCall::Visit(std::size_t part, const rights::Access& access) {
   if (part == parts_.size()) return EndRound();
+  if (!parts_[part].has_begun)
+    return OnVisited(part, Fail(ErrorCode::kUnavailable, "the shard is stalled"));
   std::vector<KafkaError> refusals;
   for (const PartitionId& id : parts_[part].partitions)
     refusals.push_back(RefusalOfShare(access, id));
@@ -213,7 +219,7 @@ void ShareFetchCall::EndRound() {
 }
 
 void ShareFetchCall::TakeBackFrom(const Part& part) const {
-  if (broker_.ended()) return;
+  if (broker_.ended() || !part.has_begun) return;
   shards_[part.shard].Send([id = id_](ShardShares& shard) { shard.fetch(id).TakeBack(); });
 }
 

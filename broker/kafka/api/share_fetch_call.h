@@ -42,6 +42,7 @@ class ShareFetchCall final : public std::enable_shared_from_this<ShareFetchCall>
   struct Part {
     ShardId shard = kMainShard;
     std::vector<PartitionId> partitions = {};
+    bool has_begun = false;  // a silent shard is sent nothing, which would pile up in its mailbox
   };
 
   // Of the connection: memory for requests is short; it has ended.

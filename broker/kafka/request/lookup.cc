@@ -54,7 +54,8 @@ DescribedPartition DescribePartition(const RecordServices& services, const metad
                                                   : metadata::PlacesOf(partition.members).replicas;
   for (const BrokerId replica : replicas) {
     out.replicas.push_back(replica.value);
-    if (!IsLive(services, replica)) out.offline.push_back(replica.value);
+    if (!IsLive(services, replica) || std::ranges::contains(led.offline, replica))
+      out.offline.push_back(replica.value);
   }
   for (const BrokerId broker : led.in_sync) {
     if (!unlisted || std::ranges::contains(replicas, broker)) out.in_sync.push_back(broker.value);

@@ -58,6 +58,10 @@ struct Services : RecordServices {
   // How long ago the image was last known to be level with the metadata leader's; nothing: never
   // since this broker started.
   std::function<std::optional<Duration>()> metadata_age = nullptr;
+  // As AppliedInquiry::Await().
+  std::function<void(Duration, Callback<void>)> await_applied = [](Duration, Callback<void> done) {
+    done({});
+  };
   // Of this broker's replicas, as the shards last reported (shard/exchange.h).
   std::function<std::size_t()> replicas_differing = [] { return 0; };
   std::function<std::size_t()> replicas_damaged = [] { return 0; };

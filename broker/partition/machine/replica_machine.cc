@@ -119,7 +119,9 @@ void ReplicaMachine::BeginToApply() {
   log_.set_state(HasBacklog(log_.group()) ? ReplicaState::kReplaying : ReplicaState::kOpen);
   durable_ = {};
   for (const auto& entry : std::exchange(committed_not_open_, {})) Apply(entry);
-  if (log_.group()) OnAdvance(log_.group()->status());
+  if (log_.group() == nullptr) return;
+  log_.group()->StandAside(raft::AsideFor::kClosedLog, false);
+  OnAdvance(log_.group()->status());
 }
 
 void ReplicaMachine::Apply(const raft::Entry& entry) {
@@ -201,7 +203,7 @@ void ReplicaMachine::OnTimer() {
   if (ReplicaTiers* tiers = replica_.tiers()) tiers->OnTimer();
   sweeper_.OnTimer(/*leads=*/replica_.leader() != nullptr && replica_.leader()->confirmed());
   ahead_.OnTimer();
-  snapshots_.DiscardObsolete();
+  snapshots_.OnTimer();
   replica_.RefreshLeadership();
 }
 

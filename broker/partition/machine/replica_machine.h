@@ -8,7 +8,7 @@
 // 1. What is applied depends on the entries alone: every replica has the same log, and the same
 //    knowledge of producers and transactions.
 // 2. The log may open later than the group: until then committed entries wait in order, and the
-//    replica does not serve (replica_log.h).
+//    replica neither serves nor campaigns (replica_log.h).
 #pragma once
 
 #include <functional>

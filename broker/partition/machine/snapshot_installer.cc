@@ -12,6 +12,9 @@ namespace kronika::broker {
 namespace {
 
 constexpr const char* kCaughtUp = "the replica has caught up and no longer needs the snapshot";
+constexpr const char* kDiscarded =
+    "the replica has caught up, or its disk has no room for the snapshot";
+constexpr Duration kForcedDiscardPause = std::chrono::seconds(2);
 
 class Source final : public raft::InstallSource {
  public:
@@ -100,12 +103,12 @@ class SnapshotInstaller::Sink final : public raft::InstallSink {
        std::shared_ptr<StagedInstalls> staged)
       : log_(log), index_(index), transfer_(std::move(transfer)), staged_(std::move(staged)) {}
   void Write(raft::InstallSource::Chunk chunk, Done<void> done) override {
-    if (!writer()) return Refusal(log_.environment().loop, kCaughtUp).Write({}, std::move(done));
+    if (!writer()) return Refusal(log_.environment().loop, kDiscarded).Write({}, std::move(done));
     writer()->Write({std::move(chunk.header), std::move(chunk.payload)}, std::move(done));
   }
   std::string Offer() const override { return writer() ? writer()->offer() : ""; }
   void Finish(Done<std::string> done) override {
-    if (!writer()) return Refusal(log_.environment().loop, kCaughtUp).Finish(std::move(done));
+    if (!writer()) return Refusal(log_.environment().loop, kDiscarded).Finish(std::move(done));
     transfer_->finishing = true;
     writer()->Finish([&log = log_, owner = log_.watch(), index = index_, staged = staged_,
                       continues = writer()->continues(),
@@ -171,6 +174,9 @@ std::unique_ptr<raft::InstallSink> SnapshotInstaller::OpenSink(const raft::LogSt
     return std::make_unique<Refusal>(environment.loop, "the replica is moving to another disk");
   wal::InstallBase base = BaseOf(*log_.local(), own, start);
   base.users = staging_users_;
+  base.claim_room = [this, owner = log_.watch()](std::uint64_t bytes) {
+    return owner.ended() ? PartitionClosed() : ClaimRoom(bytes);
+  };
   if (!log_.is_open()) base.own = {};
   auto transfer = std::make_shared<Transfer>();
   transfer->writer = std::make_unique<wal::InstallWriter>(
@@ -188,18 +194,31 @@ void SnapshotInstaller::OnStagedFolderFound() {
   if (!obsolete_at_ && log_.group()) obsolete_at_ = log_.group()->status().last + 1;
 }
 
-void SnapshotInstaller::DiscardObsolete() {
+// The next install would disturb the move that the refusal may have begun.
+Result<SnapshotRoom::Claim> SnapshotInstaller::ClaimRoom(std::uint64_t bytes) {
+  if (log_.disk() == nullptr) return SnapshotRoom::Claim();
+  ReplicaDirs* dirs = log_.environment().dirs;
+  if (dirs == nullptr) return log_.disk()->snapshot_room().TryClaim(log_.group_id(), bytes);
+  auto claim = dirs->ClaimRoom(log_.directory(), log_.group_id(), bytes);
+  awaits_move_ =
+      !claim && claim.error().code == ErrorCode::kNoSpace && dirs->FindMove(log_.directory());
+  return claim;
+}
+
+void SnapshotInstaller::OnTimer() {
   if (!obsolete_at_ || discarding_ || !log_.is_open() || !log_.group()) return;
-  if (log_.group()->status().applied >= *obsolete_at_) Discard();
+  const ReplicaDirs* dirs = log_.environment().dirs;
+  const DiskState* disk = dirs != nullptr ? &dirs->OwnDiskOf(log_.directory()) : log_.disk();
+  const bool takes_needed_room = disk != nullptr && disk->nearly_full() && staged_->keys().empty();
+  if (takes_needed_room || log_.group()->status().applied >= *obsolete_at_) Discard();
 }
 
 // The journal may already name an install whose manifest is staged.
 void SnapshotInstaller::DiscardForMove() {
   if (!obsolete_at_ || discarding_ || !log_.is_open() || !staged_->keys().empty()) return;
-  if (!log_.disk()->low()) return;
+  if (!log_.disk()->low() && !awaits_move_) return;
   Discard();
-  // Not before: if a write waits for room, only the next install frees the folder's space.
-  awaits_move_ = discarding_;
+  awaits_move_ = true;
 }
 
 void SnapshotInstaller::Discard() {
@@ -208,10 +227,17 @@ void SnapshotInstaller::Discard() {
     transfer->writer.reset();
   }
   std::erase_if(*staging_users_, [](const auto& user) { return user.expired(); });
-  if (!staging_users_->empty()) return;
-  discarding_ = true;
   const PartitionEnvironment& environment = log_.environment();
-  environment.open_files.ForgetFolder(wal::StagedDirectory(log_.directory(), log_.group_id()));
+  const std::string staged = wal::StagedDirectory(log_.directory(), log_.group_id());
+  if (!staging_users_->empty()) {
+    const bool is_full = log_.disk() != nullptr && log_.disk()->IsExhausted();
+    if (!is_full || !staged_->keys().empty() || environment.loop.Now() < next_forced_discard_)
+      return;
+    next_forced_discard_ = environment.loop.Now() + kForcedDiscardPause;
+    return wal::DiscardStagedIfFull(environment.files, staged, *staging_users_);
+  }
+  discarding_ = true;
+  environment.open_files.ForgetFolder(staged);
   // A removal of the replica waits for `in_use`.
   auto retired = [this, owner = log_.watch(), in_use = FolderInUse().lock()](const Status& status) {
     if (owner.ended()) return;

@@ -5,7 +5,8 @@
 // 1. The old log is closed before its folder is touched.
 // 2. A swap that a crash cut short is repeated before the log opens (SAFETY A8).
 // 3. A staged folder stays, for the next install to resume, until appends have made it obsolete,
-//    or until it blocks the replica's move away from a full disk.
+//    its disk is nearly full, or it blocks the replica's move to a disk with room.
+// 4. An install begins only if its disk has room for all of it (snapshot_room.h).
 #pragma once
 
 #include <cstdint>
@@ -38,9 +39,9 @@ class SnapshotInstaller {
   void SwapFolders(Done<void> done);
   // The broker has found this replica's staged folder at its start.
   void OnStagedFolderFound();
-  // Deletes the staged folder, if the replica has caught up without it and nothing writes there.
-  void DiscardObsolete();
-  // For a stalled move to another data directory. If this one is low, deletes an unfinished
+  // Deletes the staged folder if the replica has caught up without it, or the disk is nearly full.
+  void OnTimer();
+  // For a stalled move to another data directory. If this one lacks room, deletes an unfinished
   // install, and refuses others until the move has ended. It may take a second call.
   void DiscardForMove();
   // Expires when nothing is under way in the log's folder any more, after this object's end.
@@ -51,6 +52,7 @@ class SnapshotInstaller {
   struct Transfer;
   class Sink;
 
+  Result<SnapshotRoom::Claim> ClaimRoom(std::uint64_t bytes);
   void Discard();
 
   ReplicaLog& log_;
@@ -60,6 +62,7 @@ class SnapshotInstaller {
   std::weak_ptr<const void> swap_in_use_;  // alive while an install's folder is put in place
   std::weak_ptr<Transfer> transfer_;       // of the newest sink
   std::optional<Index> obsolete_at_;       // once this is applied, the staged folder is of no use
+  Instant next_forced_discard_;
   bool discarding_ = false;
   bool awaits_move_ = false;
 };

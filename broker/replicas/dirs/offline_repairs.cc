@@ -28,7 +28,8 @@ std::optional<DataDirId> ChooseDirToRebuildIn(const std::map<DataDirId, std::uin
 
 }  // namespace
 
-Duration OfflineRepairs::TimeLeft(const metadata::Image& image) const {
+Duration OfflineRepairs::TimeLeft(const metadata::Image& image, DataDirId dir) const {
+  if (WasReplaced(environment_.placements.dirs(), dir)) return {};
   constexpr std::int64_t kCenturyMs = std::int64_t{100} * 365 * 86'400'000;
   const std::int64_t wait_ms =
       metadata::NumberInForce(image, cluster_.self, "balance.repair.after.ms",
@@ -36,11 +37,19 @@ Duration OfflineRepairs::TimeLeft(const metadata::Image& image) const {
   return offline_since_ + std::chrono::milliseconds(std::min(wait_ms, kCenturyMs)) - scope_.Now();
 }
 
-std::string OfflineRepairs::DescribeOutlook() const {
+bool OfflineRepairs::IsAnyDue(const metadata::Image& image) const {
+  const DataDirSpecs& specs = environment_.placements.dirs();
+  for (DataDirId dir = 0; dir < specs.size(); ++dir) {
+    if (!specs[dir].is_online() && TimeLeft(image, dir) <= Duration::zero()) return true;
+  }
+  return false;
+}
+
+std::string OfflineRepairs::DescribeOutlook(DataDirId dir) const {
   const metadata::ImagePtr image = cluster_.image();
   if (image->balance_mode == metadata::BalanceMode::kOff)
     return "they are not rebuilt, because the balance mode is off (`kronika cluster balance`)";
-  if (const Duration left = TimeLeft(*image); left > Duration::zero()) {
+  if (const Duration left = TimeLeft(*image, dir); left > Duration::zero()) {
     return fmt::format(
         "those that other brokers have too are rebuilt on its other disks in {} s "
         "(balance.repair.after.ms); any others need this disk back",
@@ -59,8 +68,7 @@ void OfflineRepairs::CheckLater() {
 void OfflineRepairs::Check() {
   CheckLater();
   const metadata::ImagePtr image = cluster_.image();
-  if (questions_ > 0 || image->balance_mode == metadata::BalanceMode::kOff ||
-      TimeLeft(*image) > Duration::zero())
+  if (questions_ > 0 || image->balance_mode == metadata::BalanceMode::kOff || !IsAnyDue(*image))
     return;
   ForgetEnded(*image);
   if (CountCopying() >= kAtOnce) return;
@@ -87,6 +95,8 @@ void OfflineRepairs::OnOffline(const metadata::Image& image, const OfflineReplic
   next_ = offline.size() < kPerCheck ? GroupId() : GroupId{offline.rbegin()->first.value + 1};
   std::map<BrokerId, Repairs> by_leader;
   for (const auto& [group, files] : offline) {
+    if (TimeLeft(image, environment_.placements.Find(files.folder).dir) > Duration::zero())
+      continue;
     const raft::ReplicaId own = replacer_.FindReplaceable(image, group);
     const BrokerId leader = replacer_.FindOtherLeader(group);
     if (own.valid() && leader != kNoBroker && !under_way_.contains(group))

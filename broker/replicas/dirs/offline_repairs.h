@@ -1,5 +1,6 @@
 // OfflineRepairs: rebuilds the replicas of an offline data directory in this broker's other ones.
-// It waits as long as the balancer does for an absent broker, since the disk may only be unmounted.
+// It waits as long as the balancer does for an absent broker, since the disk may only be unmounted,
+// unless the operator has put a new disk at its path.
 //
 // On the main loop (SAFETY H4).
 // 1. A replica is given up only while its leader has a majority without it (replica_replacer.h). So
@@ -42,8 +43,8 @@ class OfflineRepairs {
     CheckLater();
   }
 
-  // What becomes of the offline replicas, as a sentence for an operator.
-  std::string DescribeOutlook() const;
+  // What becomes of that directory's replicas, as a sentence for an operator.
+  std::string DescribeOutlook(DataDirId dir) const;
   std::size_t under_way() const { return under_way_.size(); }
 
  private:
@@ -60,7 +61,8 @@ class OfflineRepairs {
   using Repairs = std::map<GroupId, Repair>;
   using Spares = std::vector<ReplicaReplacer::Spare>;
 
-  Duration TimeLeft(const metadata::Image& image) const;
+  Duration TimeLeft(const metadata::Image& image, DataDirId dir) const;
+  bool IsAnyDue(const metadata::Image& image) const;
   void CheckLater();
   void Check();
   void ForgetEnded(const metadata::Image& image);

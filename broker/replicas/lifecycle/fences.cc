@@ -1,16 +1,24 @@
 // See fences.h.
 #include "broker/replicas/lifecycle/fences.h"
 
+#include <ranges>
+
 #include "metadata/image/directory_claim.h"
 
 namespace kronika::broker {
+
+std::shared_ptr<const std::vector<GroupId>> Fences::groups() const {
+  if (!groups_ && !fenced_.empty())
+    groups_ = std::make_shared<std::vector<GroupId>>(std::from_range, std::views::keys(fenced_));
+  return groups_;
+}
 
 void Fences::AddAndStore(GroupId group, const FencedReplica& replica, std::string_view name) {
   log_.Error(
       "{}: this replica is fenced (offline): {}; it will be rebuilt automatically once the other "
       "replicas have a quorum without it",
       name, replica.why);
-  fenced_[group] = replica;
+  Add(group, replica);
   KvBatch batch;
   batch.Put(FencedKey(group), EncodeFenced(replica));
   kv_.Apply(std::move(batch), Durability::kBuffered, [](Status) {});
@@ -28,7 +36,7 @@ void Fences::AwaitFiles(const wal::Manifest& manifest, std::string_view name) {
 }
 
 void Fences::AwaitDataDir(const wal::Manifest& manifest, const std::string& path, KvBatch batch) {
-  fenced_[manifest.group] = {manifest.incarnation, "its data directory " + path + " is offline"};
+  Add(manifest.group, {manifest.incarnation, "its data directory " + path + " is offline"});
   OfflineReplica& offline = offline_[manifest.group] = {manifest.directory};
   for (const wal::SegmentManifest& segment : manifest.segments) offline.bytes += segment.bytes;
   batch.Put(PartitionKey(manifest.group), wal::EncodeManifest(manifest));

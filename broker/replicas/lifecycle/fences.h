@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -76,8 +77,13 @@ class Fences {
 
   const std::map<GroupId, FencedReplica>& all() const { return fenced_; }
   bool contains(GroupId group) const { return fenced_.contains(group); }
+  // Sorted; null if there is none. It is the same object for as long as nothing changes.
+  std::shared_ptr<const std::vector<GroupId>> groups() const;
   // In memory only: the next start decides anew.
-  void Add(GroupId group, FencedReplica replica) { fenced_[group] = std::move(replica); }
+  void Add(GroupId group, FencedReplica replica) {
+    fenced_[group] = std::move(replica);
+    groups_.reset();
+  }
   // Also logs the fence under the partition's `name`, and keeps it in the store.
   void AddAndStore(GroupId group, const FencedReplica& replica, std::string_view name);
   // Logs a fence that was added in memory, and stores what the replica needs for its next start.
@@ -89,7 +95,9 @@ class Fences {
   // In memory only. Returns whether the replica was fenced.
   bool Remove(GroupId group) {
     offline_.erase(group);
-    return fenced_.erase(group) > 0;
+    if (fenced_.erase(group) == 0) return false;
+    groups_.reset();
+    return true;
   }
   void RemoveStored(GroupId group);
   // Whether what is fenced may be what the image names: no news of a later replica. Records up to
@@ -104,6 +112,7 @@ class Fences {
   const Uuid directory_;
   std::map<GroupId, FencedReplica> fenced_;
   OfflineReplicas offline_;
+  mutable std::shared_ptr<const std::vector<GroupId>> groups_;
 };
 
 }  // namespace kronika::broker

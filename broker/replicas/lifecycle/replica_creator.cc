@@ -206,6 +206,8 @@ void ReplicaCreator::Add(Beginning beginning, const metadata::PartitionRef& plac
   partition->log().Bind(
       environment_.groups.AddGroup(std::move(beginning.spec), std::move(machine)));
   if (place) Place(id, place);
+  if (WaitsForFolder(partition->log().state()))
+    partition->log().group()->StandAside(raft::AsideFor::kClosedLog);
 }
 
 void ReplicaCreator::Place(GroupId group, const metadata::PartitionRef& place) {

@@ -64,6 +64,7 @@ struct ReplicasEnvironment {
   FolderTable::OnRetired release_folder = nullptr;
   ReplicaLimits limits = {};
   SeveralDirs dirs = {};
+  std::function<void(GroupId, Done<void>)> check_and_repair = nullptr;  // with several directories
 };
 
 }  // namespace kronika::broker

@@ -37,12 +37,14 @@ GroupStart StartOf(GroupId group, const raft::ReplicaRecord* stored,
       out.spec.self = journal->created->self;
       recovered.hard_state.term = journal->created->floor;
       recovered.start.membership = journal->created->membership;
+      out.spec.logged_creation = journal->created;
       break;
   }
   if (!journal) return out;
   if (journal->hard_state) recovered.hard_state = *journal->hard_state;
   if (journal->installed && journal->installed->start.index > recovered.start.index) {
     recovered.start = journal->installed->start;
+    out.spec.logged_install = recovered.start.index;
     out.install = std::move(journal->installed);
   }
   if (journal->backlog && journal->backlog->last > recovered.start.index)

@@ -90,6 +90,19 @@ void Scrubber::ReadSuspects() {
                       .on_end = std::move(on_end)});
 }
 
+void Scrubber::CheckAndRepair(GroupId group, Done<void> done) {
+  auto on_end = [this, group, done = std::make_shared<Done<void>>(std::move(done))] {
+    repairs_.Repair(group, SegmentRepairs::FoundBy::kScrubber, std::move(*done));
+    urgent_passes_.erase(group);
+  };
+  urgent_passes_[group] = std::make_unique<ScrubPass>(
+      environment_, digests_,
+      ScrubPass::Plan{.groups = std::vector{group},
+                      .bytes_per_second = []() -> std::uint64_t { return 0; },
+                      .on_replica = std::bind_front(&Scrubber::Note, this),
+                      .on_end = std::move(on_end)});
+}
+
 void Scrubber::NoteDamaged() {
   std::vector<GroupId> damaged = repairs_.DamagedGroups(ScrubRecord::kGroupsMax);
   for (const GroupId suspect : suspects_) {

@@ -10,6 +10,7 @@
 // 4. The regular passes of all shards read one replica at a time, and take turns.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <set>
 
@@ -31,6 +32,8 @@ class Scrubber {
 
   // No pass begins before the first call.
   void SetOptions(const ScrubOptions& options);
+  // Reads that replica now, at full speed. kCorruption: damage is left.
+  void CheckAndRepair(GroupId group, Done<void> done);
   // The outcome of a comparison by any pass.
   void Note(GroupId group, BrokerId peer, const ReplicaComparison::Outcome& outcome);
 
@@ -53,7 +56,7 @@ class Scrubber {
 
   const ScrubEnvironment& environment_;
   Digests& digests_;
-  const SegmentRepairs& repairs_;
+  SegmentRepairs& repairs_;
   const ScrubProgressLink progress_;
   ScrubOptions options_;
   ScrubRecord record_;
@@ -63,6 +66,7 @@ class Scrubber {
   std::set<GroupId> suspects_;  // damaged in a log that is closed now; to be read again
   std::unique_ptr<ScrubPass> pass_of_suspects_;
   Instant suspects_due_;
+  std::map<GroupId, std::unique_ptr<ScrubPass>> urgent_passes_;
   std::uint64_t passes_ = 0;
   std::uint64_t not_compared_ = 0;
   TimerId timer_;

@@ -58,6 +58,12 @@ void PrintVersions(Format format, std::int16_t runs, std::int16_t newest, std::s
   PrintDocument(format, json.Take());
 }
 
+// A change times out while one broker is behind, and is made all the same.
+bool AnyRuns(client::Cluster& cluster, std::int16_t version) {
+  const auto versions = client::DescribeVersions(cluster);
+  return versions && std::ranges::contains(*versions, version, &BrokerVersion::runs);
+}
+
 }  // namespace
 
 int UpgradeCluster(const Arguments& arguments, client::Cluster& cluster, Format format) {
@@ -80,7 +86,7 @@ int UpgradeCluster(const Arguments& arguments, client::Cluster& cluster, Format 
   }
   const bool dry_run = arguments.Has("--dry-run");
   const Status raised = client::RaiseMetadataVersion(cluster, best->broker, newest, dry_run);
-  if (!raised) return OperationError(raised.error());
+  if (!raised && !AnyRuns(cluster, newest)) return OperationError(raised.error());
   const std::string change = fmt::format("metadata version {} ", runs);
   if (dry_run) {
     PrintVersions(format, runs, newest,

@@ -200,7 +200,7 @@ class DirEmptier {
     if (refusal != kafka::KafkaError::kNone) return DirRefusalError(name, refusal);
     return {ErrorCode::kUnavailable,
             fmt::format("its move was given up or cancelled {} times; the broker's log has the "
-                        "cause, which is usually a lack of room",
+                        "cause, such as a lack of room or a corrupt segment",
                         kDirMoveAttemptsMax),
             fmt::format("{}-{}", name.first, name.second)};
   }

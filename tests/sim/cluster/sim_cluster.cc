@@ -128,6 +128,7 @@ void SimCluster::MakePlan() {
       {"offsets.topic.num.partitions", std::to_string(kCoordinatorPartitions)}};
   const bool tiny = rng_.Chance(0.15);
   if (tiny) Count("tiny journals");
+  if (tiny) plan_.groups.raft.append_bytes_max = 128 << 10;  // a usual append would never fit
   const std::uint64_t file_bytes = std::uint64_t{tiny ? 256U : 1024U} << 10;
   plan_.journal = {.files = tiny ? 4 : static_cast<std::uint32_t>(4 + rng_.Below(3)),
                    .file_bytes = file_bytes,

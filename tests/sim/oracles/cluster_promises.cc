@@ -35,7 +35,7 @@ void DurablePromises::Log::Take(const Issued& write) {
 void DurablePromises::OnAppend(const raft::GroupWrite& write) {
   Group& group = groups_[write.group];
   Issued issued;
-  issued.fresh = write.removed || write.created;
+  issued.fresh = write.removed || (write.created && !write.repeats);
   issued.hard_state = write.raft.hard_state;
   issued.truncate_from = write.raft.truncate_from;
   if (write.installed) issued.installed = write.installed->start.index;

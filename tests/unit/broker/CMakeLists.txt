@@ -7,7 +7,7 @@ kronika_test(unit_broker
   controller/replacement_check_test.cc replicas/replica_repairs_test.cc admin/cluster_news_test.cc controller/addition_check_test.cc
   controller/absence_check_test.cc membership/joiner_test.cc leadership/leadership_test.cc membership/freshness_test.cc
   replicas/discards_test.cc leadership/leader_wait_test.cc leadership/new_groups_test.cc leadership/fitness_test.cc
-  leadership/sharded_moves_test.cc balance/shard_load_test.cc
+  leadership/sharded_moves_test.cc leadership/outage_exchange_test.cc balance/shard_load_test.cc
   membership/peer_batch_limits_test.cc membership/broker_lifecycle_test.cc membership/metadata_replica_test.cc
   membership/peer_admission_test.cc rpc/calls_test.cc bucket/owner_test.cc bucket/deletion_conditions_test.cc recovery/plan_test.cc
   coordinator/group/group_rig.cc coordinator/group/consumer_group_test.cc coordinator/group/consumer_migration_test.cc
@@ -35,7 +35,7 @@ kronika_test(unit_broker UNIT unit_broker_api
 kronika_test(unit_broker UNIT unit_broker_replicas replicas/checkpoint_pace_test.cc
   partition/wait_list_test.cc partition/pending_appends_test.cc partition/isr_test.cc partition/disk_reserve_test.cc
   replicas/ballast_test.cc replicas/recovery_test.cc replicas/replicas_test.cc replicas/written_ahead_test.cc partition/overload_test.cc
-  partition/consumer_priority_test.cc
+  partition/consumer_priority_test.cc partition/snapshot_room_test.cc
   partition/replica_test.cc coordinator/group/offsets_partition_test.cc partition/staged_installs_test.cc partition/batch_checker_test.cc
   replicas/retention_test.cc replicas/deletion_guard_test.cc replicas/clock_watch_test.cc replicas/deletion_conditions_test.cc
   partition/replica_transactions_test.cc partition/replica_restore_test.cc partition/replica_log_test.cc partition/replica_shares_test.cc

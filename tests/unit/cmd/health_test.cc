@@ -162,8 +162,8 @@ TEST(Health, WithoutAMajorityNothingCanBeWritten) {
 
 TEST(Health, ObjectsThatTheBucketHasLostAreAFault) {
   HealthView view = Well();
-  view.bucket_losses = {"t-0: the bucket is missing offsets 0 to 9"};
-  EXPECT_EQ(Judge(view).reasons, view.bucket_losses);
+  view.faults = {"t-0: the bucket is missing offsets 0 to 9"};
+  EXPECT_EQ(Judge(view).reasons, view.faults);
 }
 
 TEST(Health, ABrokerThatIsShortOfDiskIsNamedWithTheWayOut) {

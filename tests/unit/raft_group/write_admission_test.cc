@@ -51,5 +51,18 @@ TEST_F(WriteAdmissionTest, TheLastQuarterIsForGroupsThatCommit) {
   EXPECT_FALSE(stuck.HasToCommitFirst(800));
 }
 
+TEST_F(WriteAdmissionTest, TheShareShrinksToTheMemoryThatOtherShardsLeave) {
+  const SharedBytes memory(1600, 2);
+  WriteAdmission other(store_, 1000);
+  admission_.ShareMemory(memory);
+  other.ShareMemory(memory);
+  admission_.AddUncommitted(100);
+  other.AddUncommitted(1000);
+  EXPECT_TRUE(TakesProposal(500));
+  EXPECT_FALSE(TakesProposal(501));
+  other.RemoveUncommitted(1000);
+  EXPECT_TRUE(TakesProposal(900));
+}
+
 }  // namespace
 }  // namespace kronika::raft

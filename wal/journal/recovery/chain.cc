@@ -5,9 +5,19 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <span>
 
 namespace kronika::wal {
 namespace {
+
+// Whether the first of these records does. A new replica has no hard state until its creation is
+// durable, so a creation that comes with one is a repetition, and the earlier entries still count.
+bool BeginsAnew(std::span<const ScannedRecord> records) {
+  const auto& first = records.front().record;
+  if (first.kind != RecordKind::kCreated) return first.kind == RecordKind::kRemoved;
+  return records.size() == 1 || records[1].record.kind != RecordKind::kHardState ||
+         records[1].record.group != first.group;
+}
 
 // Anything that tells of a group commit: its header or its footer.
 struct Trace {
@@ -244,11 +254,9 @@ class ChainWalk {
       verdict.match = JournalMatch::kIdTooHigh;
     }
     for (const ScannedCommit* commit : out_.commits) {
-      for (const ScannedRecord& scanned : commit->records) {
-        const RecordKind kind = scanned.record.kind;
-        if (kind == RecordKind::kCreated || kind == RecordKind::kRemoved) {
-          verdict.begun_anew[scanned.record.group] = commit->header.sequence;
-        }
+      for (std::size_t at = 0; at < commit->records.size(); ++at) {
+        if (BeginsAnew(std::span(commit->records).subspan(at)))
+          verdict.begun_anew[commit->records[at].record.group] = commit->header.sequence;
       }
     }
   }

@@ -20,6 +20,7 @@
 // 4. No reader and no checkpoint sees a staged batch before AdoptStaged.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -68,7 +69,15 @@ struct InstallBase {
   std::function<bool(std::string_view origin)> proves = [](std::string_view) { return false; };
   // One for all installs of the log.
   std::shared_ptr<StagingUsers> users = std::make_shared<StagingUsers>();
+  // Asked before the first batch, for about the bytes that will come. Its error ends the install.
+  // What it returns is kept and counted down for as long as the install writes; it may be null.
+  using Claim = std::shared_ptr<std::atomic<std::uint64_t>>;
+  std::function<Result<Claim>(std::uint64_t bytes)> claim_room = nullptr;
 };
+
+// Deletes the files of a staged folder if its disk is full, although a write that waits for room
+// still holds one of them open.
+void DiscardStagedIfFull(Files& files, const std::string& path, StagingUsers& users);
 
 class InstallWriter {
  public:

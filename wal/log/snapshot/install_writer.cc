@@ -1,5 +1,6 @@
 // The follower's side of install.h.
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "base/bytes.h"
@@ -22,6 +23,21 @@ std::unexpected<Error> Refuse(std::string text) {
   return Fail(ErrorCode::kCorruption, std::move(text), "snapshot");
 }
 
+// The segment that has `offset` counts by the share of its offsets.
+std::uint64_t BytesOfManifestFrom(const Manifest& manifest, std::int64_t offset) {
+  double bytes = 0;
+  std::int64_t end = manifest.end_offset;
+  for (const SegmentManifest& segment : manifest.segments | std::views::reverse) {
+    const std::int64_t wanted = end - std::max(segment.base_offset, offset);
+    if (wanted > 0) {
+      bytes += segment.bytes * static_cast<double>(wanted) /
+               static_cast<double>(end - segment.base_offset);
+    }
+    end = segment.base_offset;
+  }
+  return static_cast<std::uint64_t>(bytes);
+}
+
 }  // namespace
 
 class InstallWriter::Run : public std::enable_shared_from_this<Run> {
@@ -39,7 +55,7 @@ class InstallWriter::Run : public std::enable_shared_from_this<Run> {
 
   void Write(InstallPiece piece, Done<void> done);
   void Finish(Done<Manifest> done);
-  void End() { folder_->Abandon(), pinned_.clear(); }
+  void End() { folder_->Abandon(), pinned_.clear(), room_.reset(); }
   std::string offer() const { return offer_ ? EncodeOffer(*offer_) : ""; }
   bool continues() const { return continues_; }
 
@@ -49,6 +65,7 @@ class InstallWriter::Run : public std::enable_shared_from_this<Run> {
   Status TakeManifest(std::string_view header);
   void TakePlan(Bytes header, Done<void> done);
   void Begin(InstallFrom from, Done<void> done);
+  Status ClaimRoom(std::uint64_t bytes);
   void TakeBatches(const InstallPiece& piece, Done<void> done);
   Status AppendChunk(Bytes header, const Slice& payload);
   Status Skip(std::int64_t offset);
@@ -67,6 +84,7 @@ class InstallWriter::Run : public std::enable_shared_from_this<Run> {
   std::string manifest_text_;
   // The leader's; once the stream has begun, behind what was staged before.
   std::optional<Manifest> state_;
+  InstallBase::Claim room_;
   bool begun_ = false;
   bool continues_ = false;
   std::int64_t staged_from_ = 0;
@@ -169,8 +187,14 @@ void InstallWriter::Run::TakePlan(Bytes header, Done<void> done) {
 
 void InstallWriter::Run::Begin(InstallFrom from, Done<void> done) {
   begun_ = true;
+  std::int64_t first = FirstOffset(*state_);
+  if (from == InstallFrom::kOwnEnd) first = offer_->own->offset;
+  if (from == InstallFrom::kStagedEnd) first = offer_->staged->offset;
+  // Not before: the room may be taken by what an earlier install has left, and this one removes.
   auto opened = [self = shared_from_this(), gaps = WasCompacted(*state_),
+                 bytes = BytesOfManifestFrom(*state_, first),
                  done = std::move(done)](Status status) mutable {
+    if (status) status = self->ClaimRoom(bytes);
     if (status && gaps) self->folder_->log().SkipTo(self->folder_->log().end_offset());
     done(std::move(status));
   };
@@ -181,8 +205,14 @@ void InstallWriter::Run::Begin(InstallFrom from, Done<void> done) {
     return folder_->Resume(std::move(progress_->manifest), std::move(opened));
   }
   continues_ = from == InstallFrom::kOwnEnd;
-  staged_from_ = continues_ ? offer_->own->offset : FirstOffset(*state_);
+  staged_from_ = first;
   folder_->BeginAt(staged_from_, std::move(opened));
+}
+
+Status InstallWriter::Run::ClaimRoom(std::uint64_t bytes) {
+  if (!base_.claim_room) return {};
+  KRONIKA_ASSIGN(room_, base_.claim_room(bytes + (bytes / 32)));  // with sums and indexes
+  return {};
 }
 
 void InstallWriter::Run::TakeBatches(const InstallPiece& piece, Done<void> done) {
@@ -199,6 +229,7 @@ void InstallWriter::Run::TakeBatches(const InstallPiece& piece, Done<void> done)
   const Slice payload = Flatten(piece.payload);
   if (Status status = AppendChunk(header, payload); !status)
     return Post(std::move(done), std::move(status));
+  if (room_) *room_ -= std::min<std::uint64_t>(*room_, payload.size());
   bytes_since_progress_ += payload.size();
   if (bytes_since_progress_ >= std::min<std::size_t>(kProgressBytesMax, options_.segment_bytes))
     return KeepProgress(std::move(done));

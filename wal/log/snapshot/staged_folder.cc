@@ -48,11 +48,13 @@ void DiscardStagedFile(Files& files, const SmallFile& file, Done<void> done) {
   files.Open(file.path(), {}, std::move(opened));
 }
 
+}  // namespace
+
 // The last write of an abandoned install may wait for the room that its own files take. The next
 // install would wait for it for ever, even if the leader has deleted those records by now.
-void DiscardStagedIfFull(Files& files, const StagedFolder::Place& place) {
-  const auto folder = std::make_shared<const std::string>(place.path);
-  place.users->push_back(folder);  // no install begins meanwhile
+void DiscardStagedIfFull(Files& files, const std::string& path, StagingUsers& users) {
+  const auto folder = std::make_shared<const std::string>(path);
+  users.push_back(folder);  // no install begins meanwhile
   auto discard = [&files, folder](const Result<std::vector<DirEntry>>& entries) {
     if (!entries || entries->empty()) return;
     std::vector<Step> steps;
@@ -68,8 +70,6 @@ void DiscardStagedIfFull(Files& files, const StagedFolder::Place& place) {
     if (space && space->writable_bytes() < kStagingFullBelowBytes) files.List(*folder, discard);
   });
 }
-
-}  // namespace
 
 void StagedFolder::Abandon() {
   abandoned_ = true;
@@ -127,7 +127,7 @@ void StagedFolder::WatchForFullDisk(const std::shared_ptr<const bool>& waits) {
   environment_.loop.RunAfter(kEarlierWriteOverdue, [weak = weak_from_this(), waits] {
     const auto self = weak.lock();
     if (!self || !*waits || self->abandoned_) return;
-    DiscardStagedIfFull(self->environment_.files, self->place_);
+    DiscardStagedIfFull(self->environment_.files, self->place_.path, *self->place_.users);
     self->WatchForFullDisk(waits);
   });
 }

@@ -281,7 +281,7 @@ class DeclaredOperationTest : public EnforcingControllerTest {
   raft::Calls peers_{loop_, 1, std::bind_front(&DeclaredOperationTest::Deliver, this)};
   raft::LeaderStates leaders_;
   Leadership view_{leaders_, [this] { return machine_->image(); }, nullptr};
-  ControllerLink link_{{loop_, peers_, nullptr, BrokerId{2}, [] { return kSelf.broker; },
+  ControllerLink link_{{loop_, peers_, nullptr, BrokerId{2}, [](CallKind) { return kSelf.broker; },
                         [](BrokerId) { return true; }}};
   Admin admin_{{loop_, link_, view_, leaders_, BrokerId{2}, nullptr}};
 };

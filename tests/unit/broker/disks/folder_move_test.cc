@@ -1,6 +1,7 @@
 // A folder moves between two disks while its files are written, renamed and removed.
 #include <gtest/gtest.h>
 
+#include "base/disk/monitored_disk.h"
 #include "base/fake/fake_files.h"
 #include "base/fake/fake_kv.h"
 #include "base/fake/sim_loop.h"
@@ -33,7 +34,13 @@ struct Process {
   std::int64_t rate = INT64_MAX;
   std::string obstacle;
   int stalls = 0;
-  RoutedFiles files{loop, {&first, &second}, std::make_shared<Placements>(DataDirSpecs(2))};
+  int repairs = 0;
+  DiskMonitor monitor{loop, NullLog(), {.stop = [](const Error&) {}}};
+  std::unique_ptr<Files> monitored_first = MonitorFiles(first, monitor);
+  RoutedFiles files{loop,
+                    {monitored_first.get(), &second},
+                    std::make_shared<Placements>(DataDirSpecs(2)),
+                    [this](DataDirId, const std::string& folder) { monitor.RecallFrom(folder); }};
   std::unique_ptr<File> active;
   FolderMoves moves{{{loop,
                       kv,
@@ -43,7 +50,8 @@ struct Process {
                       [](GroupId, DataDirId) {}},
                      NullLog(),
                      [this](DataDirId, GroupId, std::uint64_t) { return obstacle; },
-                     [this](GroupId) { ++stalls; }}};
+                     [this](GroupId) { ++stalls; },
+                     [this](GroupId, Done<void> done) { ++repairs, done({}); }}};
 };
 
 class MoveWorld {
@@ -235,6 +243,37 @@ TEST(FolderMove, ATargetThatHangsHoldsTheWritesForTenSecondsAtMost) {
   EXPECT_GT(world.durable().at("9.log").size(), before.size() + 100);
   world.disk(1).SetDelays({}, {});
   EXPECT_EQ(world.LosePowerAndCheck(), 0U);
+}
+
+TEST(FolderMove, CallsThatWaitForRoomAreMadeInTheCopy) {
+  MoveWorld world(8);
+  Process& process = world.process();
+  for (const auto call : {DiskFault::Call::kWrite, DiskFault::Call::kCreate})
+    world.disk(0).Inject({.call = call, .persistent = true, .code = ErrorCode::kNoSpace});
+  world.KeepWriting(3);
+  std::unique_ptr<File> created;
+  process.files.Create("t-0/20.log", {}, [&](auto file) { created = std::move(file).value(); });
+  world.scheduler().RunFor(seconds(20));
+  ASSERT_EQ(world.durable().at("9.log"), "last");
+  process.moves.Want(kFolder, kMoved, 1);
+  world.scheduler().RunFor(seconds(10));
+  EXPECT_EQ(world.dir(), 1U);
+  EXPECT_NE(world.durable().at("9.log"), "last");
+  Contents expected = world.durable();
+  expected["20.log"] = "";
+  EXPECT_TRUE(world.ContentsOf(1) == expected);
+}
+
+TEST(FolderMove, AnUnreadableOriginalIsRepairedOnce) {
+  for (const bool stays_bad : {false, true}) {
+    MoveWorld world(9);
+    world.disk(0).Inject(
+        {.call = DiskFault::Call::kRead, .path_part = "0.log", .persistent = stays_bad});
+    world.process().moves.Want(kFolder, kMoved, 1);
+    ASSERT_TRUE(world.scheduler().RunUntilTrue([&] { return !world.is_moving(); }, seconds(10)));
+    EXPECT_EQ(world.process().repairs, 1);
+    EXPECT_EQ(world.dir(), stays_bad ? 0U : 1U);
+  }
 }
 
 // Safety rule F1.

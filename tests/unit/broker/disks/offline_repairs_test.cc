@@ -11,15 +11,22 @@ namespace {
 using std::chrono::seconds;
 
 constexpr std::uint32_t kGroups = OfflineRepairs::kPerCheck + 100;
+constexpr DataDirId kOfflineDir = 1;
 constexpr DataDirId kSecondDir = 2;
 
 class OfflineRepairsTest : public RepairWorld {
  protected:
-  OfflineRepairsTest() : RepairWorld(kGroups) {}
+  explicit OfflineRepairsTest(DataDirSpec offline = {.path = "/b", .offline_because = "no"})
+      : RepairWorld(kGroups), placements_({{.path = "/a"}, std::move(offline), {.path = "/c"}}) {}
 
   void TakeOffline(std::uint32_t count, std::uint64_t bytes) {
-    for (std::uint32_t i = 0; i < count; ++i)
+    for (std::uint32_t i = 0; i < count; ++i) {
       offline_[groups_[i]] = {fmt::format("t-{}", i), bytes};
+      KvBatch batch;
+      placements_.Update(
+          offline_[groups_[i]].folder, [](Placement& own) { own.dir = own.wanted = kOfflineDir; },
+          batch);
+    }
   }
   // As the shard does when it makes the new replica.
   void OnPlaced(GroupId group) override {
@@ -39,7 +46,7 @@ class OfflineRepairsTest : public RepairWorld {
   std::map<DataDirId, std::uint64_t> room_ = {{kFirstDataDir, 1000}, {kSecondDir, 1000}};
   std::vector<DataDirId> dirs_;  // of the new replicas
   int questions_ = 0;
-  Placements placements_{{{.path = "/a"}, {.path = "/b", .offline_because = "no"}, {.path = "/c"}}};
+  Placements placements_;
   OfflineRepairs repairs_{{environment(),
                            std::bind_front(&OfflineRepairsTest::AskOffline, this),
                            [this] { return room_; },
@@ -53,6 +60,18 @@ TEST_F(OfflineRepairsTest, AfterTheWaitTheReplicasAreSpreadOverTheOtherDisks) {
   EXPECT_TRUE(placed_.empty());
   scheduler_.RunFor(seconds(2));
   EXPECT_EQ(dirs_, (std::vector{kFirstDataDir, kSecondDir, kFirstDataDir, kSecondDir}));
+}
+
+class ReplacedDisk : public OfflineRepairsTest {
+ protected:
+  ReplacedDisk()
+      : OfflineRepairsTest({.path = "/c", .offline_because = "no", .is_listed = false}) {}
+};
+
+TEST_F(ReplacedDisk, NobodyWaitsForItsReturn) {
+  TakeOffline(4, 10);
+  scheduler_.RunFor(seconds(2));
+  EXPECT_EQ(placed_.size(), 4U);
 }
 
 TEST_F(OfflineRepairsTest, NoneIsGivenUpWithoutAMajorityOfTheOthersOrWhileTheGateRefuses) {
@@ -75,7 +94,8 @@ TEST_F(OfflineRepairsTest, TheRoomOfARebuildStaysReservedUntilItEnds) {
   room_[kSecondDir] = 100;
   scheduler_.RunFor(seconds(3));
   EXPECT_EQ(placed_.size(), 2U);
-  EXPECT_TRUE(repairs_.DescribeOutlook().contains("none of its other disks has the room"));
+  EXPECT_TRUE(
+      repairs_.DescribeOutlook(kOfflineDir).contains("none of its other disks has the room"));
   room_[kFirstDataDir] = 400;
   scheduler_.RunFor(seconds(3));
   EXPECT_EQ(dirs_, (std::vector{kSecondDir, kSecondDir, kFirstDataDir}));

@@ -9,11 +9,16 @@ namespace {
 class StalledMove : public ReplicaTest, public ReplicaDirs {
  public:
   const DiskState& DiskOf(DataDirId /*dir*/) const override { return reserve_; }
+  const DiskState& OwnDiskOf(const std::string& /*folder*/) const override { return reserve_; }
   std::optional<ReplicaPlace::Move> FindMove(const std::string& /*folder*/) const override {
     return move_;
   }
   KafkaError Move(const std::string& /*folder*/, GroupId /*group*/, DataDirId /*target*/) override {
     return KafkaError::kNone;
+  }
+  Result<SnapshotRoom::Claim> ClaimRoom(const std::string& /*folder*/, GroupId group,
+                                        std::uint64_t bytes) override {
+    return reserve_.snapshot_room().TryClaim(group, bytes);
   }
 
  protected:

@@ -145,9 +145,11 @@ class LeaderMoves : public testing::Test, public LeadershipView {
     LeaderTransfers& transfers = shards[kMainShard].leaders.transfers;
     PreferredReturns& returns = shards[kMainShard].leaders.returns;
     FitnessMonitor fitness{{loop, log, groups, self, [this] { return room; }}};
+    Outages outages;
     LeaderParts parts{{loop, loop, loop, log, groups,
                        All().To<ShardLeaders>(std::mem_fn(&TestShard::leaders)), world, fitness,
-                       [this] { return world.image_; }, [this] { PublishView(); }, self}};
+                       [this] { return world.image_; }, [this] { PublishView(); }, self, outages,
+                       [] { return std::vector<OutageExchange::ShardOutage>(1); }}};
   };
 
   // `shards` includes the main shard.

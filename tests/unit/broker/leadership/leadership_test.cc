@@ -33,5 +33,20 @@ TEST(Leadership, APartitionWhoseOnlyReplicaWasGivenUpHasNoLeader) {
       << "two others have it";
 }
 
+TEST(Leadership, AnOfflineReplicaIsNeitherLeaderNorInSync) {
+  metadata::World world = metadata::World::Registered(3);
+  world.Create({.name = "t", .assignment = {{kThree, kOne}}});
+  raft::LeaderStates states;
+  states.Learn({.group = GroupId{1}, .term = Term{1}, .leader = kThree, .isr = {kThree, kOne}});
+  Leadership leadership(states, [&] { return world.image; }, [] { return kOne; });
+  leadership.outages() = {{kOne, {.fenced = {GroupId{2}}}},
+                          {kTwo, {.fenced = {GroupId{1}}}},
+                          {kThree, {.fenced = {GroupId{1}}}}};
+  const PartitionLeadership found = leadership.Find(world.image->FindTopic("t")->id, 0);
+  EXPECT_EQ(found.leader, kNoBroker);
+  EXPECT_EQ(found.in_sync, std::vector{kOne});
+  EXPECT_EQ(found.offline, std::vector{kThree});
+}
+
 }  // namespace
 }  // namespace kronika::broker::leadership_test

@@ -66,8 +66,8 @@ class MembershipTest : public testing::Test {
   Leadership leadership_{self_.groups.leader_states(), [this] { return world_.image; },
                          [] { return kSecond; }};
   ControllerLink link_{{self_.loop, self_.groups.calls(),
-                        [](CallKind, const Slice&, Done<Slice>) {}, kSelf, [] { return kSecond; },
-                        [](BrokerId) { return true; }}};
+                        [](CallKind, const Slice&, Done<Slice>) {}, kSelf,
+                        [](CallKind) { return kSecond; }, [](BrokerId) { return true; }}};
   ClusterMembership membership_{{self_.loop,
                                  self_.log,
                                  self_.groups,

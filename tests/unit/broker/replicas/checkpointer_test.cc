@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <optional>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -55,9 +56,16 @@ class CheckpointerTest : public testing::Test {
       return [this] { unsynced_when_told_.push_back(kept_.unsynced_batches()); };
     };
     checkpointer_ = std::make_unique<Checkpointer>(
-        Checkpointer::Environment{*loop_, *kv_, world_.journal(), *groups_, NullLog(),
-                                  [this] { return removal_pending_; }, on_capture,
-                                  /*segment_descriptors=*/kAtOnce * 6},
+        Checkpointer::Environment{
+            .loop = *loop_,
+            .kv = *kv_,
+            .journal = world_.journal(),
+            .groups = *groups_,
+            .log = NullLog(),
+            .creations_pending = [this] { return removal_pending_; },
+            .on_capture = on_capture,
+            .segment_descriptors = kAtOnce * 6,
+            .is_blocked = [this](GroupId group) { return group == blocked_; }},
         wal::CheckpointMark{});
   }
   void TearDown() override {
@@ -79,14 +87,13 @@ class CheckpointerTest : public testing::Test {
     EXPECT_TRUE(world_.RunUntil([&] { return group.status().applied.value >= 2; }));
     return group;
   }
-  Status Run() {
-    return world_.Await([&](Done<void> done) {
-      checkpointer_->Run(Checkpointer::Purpose::kClosing, std::move(done));
-    });
+  Status Run(Checkpointer::Purpose purpose = Checkpointer::Purpose::kClosing) {
+    return world_.Await([&](Done<void> done) { checkpointer_->Run(purpose, std::move(done)); });
   }
 
   std::vector<std::size_t> unsynced_when_told_;
   bool removal_pending_ = false;
+  std::optional<GroupId> blocked_;
   wal::JournalWorld world_;
   FakeKvStore kept_{world_.rng()};
   std::unique_ptr<raft::JournalLogStore> store_;
@@ -113,6 +120,67 @@ TEST_F(CheckpointerTest, APassThatIsGivenUpTakesItsGroupsAgain) {
   EXPECT_TRUE(again) << again.error().Describe();
   EXPECT_FALSE(sound.applied().wrote_since_checkpoint());
   EXPECT_FALSE(closed.applied().wrote_since_checkpoint());
+}
+
+// Safety rule A5. The mark lies behind the group's first record and its vote.
+TEST_F(CheckpointerTest, AGroupThatIsPassedOverLosesNothingInAPowerCut) {
+  const bool never = false;
+  const bool always = true;
+  blocked_ = GroupId{2};
+  raft::Group& busy = Found(GroupId{1}, never);
+  const Term term = Found(*blocked_, always).status().term;
+  for (int round = 0; round < 80; ++round) {
+    ASSERT_TRUE(busy.Propose(raft::EntryType::kData, Slice::CopyOf(std::string(20'000, 'x'))));
+    world_.RunFor(std::chrono::seconds(1));
+    if (world_.journal().WantsCheckpoint()) std::ignore = Run(Checkpointer::Purpose::kRoom);
+  }
+  const Index applied = busy.status().applied;
+  TearDown();
+  store_.reset();
+  world_.Crash();
+  ASSERT_TRUE(world_.Open({DecodeMark(kept_.pairs().at(std::string(kCheckpointKey))).value(),
+                           {{GroupId{1}, applied}}}));
+  EXPECT_FALSE(world_.group(1).created);
+  const wal::RecoveredLog kept = world_.group(2);
+  EXPECT_TRUE(kept.created);
+  EXPECT_EQ(kept.hard_state.value_or(wal::JournalHardState()).term, term);
+  EXPECT_EQ(kept.entries.size(), 2U);
+}
+
+TEST_F(CheckpointerTest, ACaptureThatWaitsForRoomIsPassedOverAndTakenAgainLater) {
+  const bool never = false;
+  Done<KvBatch> held;
+  blocked_ = GroupId{1};
+  dynamic_cast<SomeState&>(Found(*blocked_, never).applied().machine()).HoldIn(held);
+  const Instant began = loop_->Now();
+  ASSERT_TRUE(Run());
+  EXPECT_LT(loop_->Now() - began, std::chrono::seconds(2));
+  std::exchange(held, nullptr)(KvBatch{});
+  world_.RunFor(std::chrono::seconds(1));
+  EXPECT_GT(world_.journal().status().bytes_unreleased, 0U);
+  EXPECT_TRUE(unsynced_when_told_.empty());
+
+  blocked_.reset();
+  checkpointer_->Run(Checkpointer::Purpose::kClosing, [](const Status&) {});
+  ASSERT_TRUE(world_.RunUntil([&] { return held != nullptr; }));
+  held(KvBatch{});
+  ASSERT_TRUE(world_.RunUntil([&] { return checkpointer_->counters().completed == 2; }));
+  EXPECT_EQ(world_.journal().status().bytes_unreleased, 0U);
+}
+
+TEST_F(CheckpointerTest, PassesThatKeepFailingBlockAJournalThatRefuses) {
+  bool fails = true;
+  Found(GroupId{1}, fails);
+  ASSERT_FALSE(Run());
+  world_.RunFor(std::chrono::seconds(6));
+  ASSERT_FALSE(Run());
+  EXPECT_FALSE(checkpointer_->BlocksJournal());
+  ASSERT_FALSE(world_.journal().Admit(1 << 30));
+  EXPECT_TRUE(checkpointer_->BlocksJournal());
+  EXPECT_EQ(checkpointer_->DescribeBlock(), "its checkpoints fail (the log is not open)");
+  fails = false;
+  ASSERT_TRUE(Run());
+  EXPECT_FALSE(checkpointer_->BlocksJournal());
 }
 
 TEST_F(CheckpointerTest, AGroupThatIsBusyForAMomentIsWaitedFor) {

@@ -80,7 +80,8 @@ class RepairWorld : public testing::Test {
                               [this](CallKind kind, const Slice& payload, Done<Slice> done) {
                                 Decide(kind, payload, std::move(done));
                               },
-                              kSelf, [] { return kSelf; }, [](BrokerId) { return true; }}};
+                              kSelf, [](CallKind) { return kSelf; },
+                              [](BrokerId) { return true; }}};
 };
 
 }  // namespace kronika::broker

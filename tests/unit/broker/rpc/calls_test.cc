@@ -173,9 +173,9 @@ TEST(ReleasedBytes, KindsOfPeerCalls) {
   const auto kinds = std::apply(
       [](auto... each) { return std::vector{std::to_underlying(decltype(each)::kKind)...}; },
       rpc::All{});
-  EXPECT_EQ(kinds, (std::vector<std::uint32_t>{7,  10, 11, 12, 13, 21, 22, 25, 40, 41,
-                                               42, 43, 44, 45, 46, 72, 50, 51, 52, 53,
-                                               59, 60, 61, 70, 81, 80, 82, 71, 92, 96}));
+  EXPECT_EQ(kinds, (std::vector<std::uint32_t>{7,  10, 11, 12, 13, 21, 22, 25, 40, 41, 42,
+                                               43, 44, 45, 46, 72, 50, 51, 52, 53, 59, 60,
+                                               61, 70, 81, 80, 82, 71, 92, 96, 97, 98}));
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ class ControllerLinkTest : public testing::Test {
                        return true;
                      }};
   ControllerLink link_{{loop_, calls_, [](CallKind, const Slice&, Done<Slice>) {}, kSelf,
-                        [this] { return controller_; }, [](BrokerId) { return true; }}};
+                        [this](CallKind) { return controller_; }, [](BrokerId) { return true; }}};
 };
 
 TEST_F(ControllerLinkTest, TheCallerIsNamed) {

@@ -149,6 +149,19 @@ TEST(ChainTail, AnInnocentRebirthEndsTheConcern) {
   EXPECT_TRUE(recovery.verdict.Concerns({3}));
 }
 
+TEST(ChainTail, ARepeatedCreationHidesNoDamage) {
+  JournalImage image = ThreeCommits();
+  image.FlipBit(1, (2 * kBlockBytes + 200) * 8);
+  const auto created = [](std::uint32_t group) {
+    return JournalRecord{
+        .kind = RecordKind::kCreated, .group = {group}, .body = EncodeBody(JournalCreated())};
+  };
+  image.Commit({created(1), created(3), VoteRecord(3, 1, 1)});
+  const ImageRecovery recovery = image.Recover();
+  EXPECT_FALSE(recovery.verdict.Concerns({1}));
+  EXPECT_TRUE(recovery.verdict.Concerns({3}));
+}
+
 // --- store against journal (SAFETY E) ---
 
 // Two files: sequences 1 to 4 and, in the second, 5 to 7 with checkpoint 1 in 6.
