@@ -26,7 +26,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        layers: ["", asan fuzz asan_brokers]
+        layers: ["", asan fuzz asan_brokers, tsan_shards]
     container:
       image: buildpack-deps:bookworm-scm  # Debian 12 with git
       options: --init --privileged  # Tests mount file systems and create network namespaces.

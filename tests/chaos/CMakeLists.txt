@@ -4,7 +4,7 @@
 # A test that measures time, or in which nobody may be elected, runs beside no heavy load. Those that mostly wait share the machine
 # with each other, before all others begin; those that bring a load have it for themselves.
 set(quiet_tests coordinator in_sync leaders pause rolling shards slow_sync stuck_sync)
-set(serial_tests kill many_partitions many_producers start compaction_at_scale power_cut_at_scale power_cut_busy_at_scale)
+set(serial_tests bystander kill many_partitions many_producers start compaction_at_scale power_cut_at_scale power_cut_busy_at_scale)
 list(TRANSFORM quiet_tests PREPEND chaos_)
 if(KRONIKA_TEST_BUILD)
   add_test(NAME chaos_fault_proxy_test COMMAND ${KRONIKA_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/fault_proxy_test.py)

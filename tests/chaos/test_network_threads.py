@@ -16,7 +16,7 @@ from cluster import BINARY, SMALL_JOURNAL, ClusterTest
 from process import run, wait_for
 from schemas import APIS, ERRORS
 from secured import SecuredTest
-from test_shards import needs_shards, stopped, threads_named
+from shard_threads import needs_shards, stopped, threads_named
 
 THREADS = 2
 STALL_WARNING = 'kronika_health_warning{kind="network_thread_stalled"} 1\n'

@@ -21,7 +21,8 @@ from cluster import SMALL_JOURNAL, Kronika
 from process import run, wait_for
 from samples import SampleTest
 from schemas import APIS
-from test_shards import journal_entries, needs_shards, write_one
+from shard_threads import needs_shards
+from test_shards import journal_entries, write_one
 
 PARTITIONS = 4
 

@@ -3,9 +3,6 @@
 Other tests run with shards in the layer `shards` (KRONIKA_TEST_SHARDS). The rolling change has TLS between the brokers.
 """
 
-import contextlib
-import ctypes
-import errno
 import json
 import os
 import re
@@ -26,23 +23,14 @@ import stepped
 import wire
 from certificates import Authority
 from chaos import ChaosTest, now_ms
-from cluster import BINARY, LONG_FORM, PEER_IS_KAFKA, ROOT, SMALL_JOURNAL, Kronika
+from cluster import BINARY, LONG_FORM, ROOT, SMALL_JOURNAL, Kronika
 from process import Process, run, wait_for
 from samples import SampleTest
+from shard_threads import STALL_WARNING, needs_shards, shard_of, stopped, threads_named
 
-SLOTS = 64  # raft/wire/links.h
 FAILOVER_MS, STALLED_FAILOVER_MS = 2000, 5000
 STOP_SECONDS = 10  # a broker waits 5 s for the transfer of its leaderships, and 2 s for a shard's thread
 BYTES_PER_SECOND = 2_000_000 if LONG_FORM else 200_000
-PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
-WAIT_FOR_THREADS = 0x40000000  # __WALL
-STALL_WARNING = 'kronika_health_warning{kind="shard_stalled"} 1\n'
-
-needs_shards = unittest.skipIf(PEER_IS_KAFKA or "KRONIKA_PEER_TRANSPORT" in os.environ, "shards need Kronika with peer_transport: sockets")
-
-
-def shard_of(group, shards):
-    return 1 + (group + group // SLOTS) % SLOTS % shards
 
 
 def journal_entries(data):
@@ -56,43 +44,8 @@ def write_one(client_ports, topic, partition, value):
     stepped.ask(client_ports, "Produce", 9, acks=-1, timeout_ms=20_000, topic_data=[{"name": topic, "partition_data": data}])
 
 
-def threads_named(kind, pid):
-    """{number: thread id}"""
-    found = {}
-    for task in Path(f"/proc/{pid}/task").iterdir():
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # a thread of a pool has ended
-            if name := re.fullmatch(rf"{kind}-(\d+)\n", (task / "comm").read_text()):
-                found.setdefault(int(name[1]), int(task.name))
-    return found
-
-
 def is_zombie(pid):
     return "\nState:\tZ" in Path(f"/proc/{pid}/status").read_text()
-
-
-@contextlib.contextmanager
-def stopped(thread):
-    """Stops one thread of a broker that the test has started. A signal would stop all of them."""
-    libc = ctypes.CDLL(None, use_errno=True)
-
-    def ptrace(request):
-        if libc.ptrace(*map(ctypes.c_long, (request, thread, 0, 0))) != 0:
-            raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
-    try:
-        ptrace(PTRACE_SEIZE)
-    except OSError as error:
-        if error.errno not in (errno.EPERM, errno.ENOSYS):
-            raise
-        raise unittest.SkipTest(f"ptrace is not permitted here: {error.strerror}") from None
-    ptrace(PTRACE_INTERRUPT)
-    os.waitpid(thread, WAIT_FOR_THREADS)
-    try:
-        yield
-    finally:
-        try:
-            ptrace(PTRACE_DETACH)
-        except ProcessLookupError:  # The broker has exited, and its parent learns that only after the tracer has reaped the thread.
-            os.waitpid(thread, WAIT_FOR_THREADS)
 
 
 class LoadedTest(ChaosTest):
@@ -247,8 +200,9 @@ class FourShards(LoadedTest):
 
     def assert_stall_is_reported(self, broker, shard):
         wait_for(lambda: STALL_WARNING in self.cluster.get(broker, "/metrics", 30), 20, "the metrics warn", 0.2)
-        health = self.cluster.command("cluster", "health", "--format", "json", check=False).stdout
-        self.assertIn(f"broker {broker + 1}'s shard {shard} has been stalled", health)
+        health = self.cluster.command("cluster", "health", "--format", "json", check=False)
+        self.assertIn(f"broker {broker + 1}'s shard {shard} has been stalled", health.stdout)
+        self.assertEqual(1, health.returncode)
 
     def assert_commits(self, load, broker, partitions):
         with wire.Connection(self.cluster.port(broker)) as connection:

@@ -35,6 +35,7 @@ SIMULATOR = ("test_programs", "kronika-sim")
 UNEQUAL_SHARDS = "4,2,0"
 # Produce and fetch, share groups, transactions through kills, tiering, and peer TLS.
 SHARDS_SAMPLE = "^(clients_(records|fetch|share_protocol)|chaos_(exactly_once|tiered_reads|peer_tls))$"
+THREADS_SAMPLE = "^(clients_(records|fetch|shared_memory)|chaos_(exactly_once|network_threads|bystander))$"
 
 QUICK = (
     Layer("tidy", "^tidy$", tests="^tidy_(arrows|sizes|citations|private_names)$"),
@@ -61,6 +62,8 @@ SHORT = (
     Layer("asan", "^sanitized$", "asan_short", ("sanitized_test",), cpu_budget=0.1, cases=WITHOUT_LAPS, only_by_name=True),
     Layer("fuzz", "^fuzz$", "asan_short", ("fuzz_programs",), only_by_name=True),
     Layer("asan_brokers", "^clients$", targets=CLUSTER, tests="^clients_tls$", cpu_budget=0.05, program="asan_short", only_by_name=True),
+    Layer("tsan_shards", REAL_BROKERS, targets=CLUSTER, tests=THREADS_SAMPLE, minutes_max=30, jobs=2, program="tsan", workers=4,
+          shards=UNEQUAL_SHARDS, only_by_name=True),
     Layer("chaos_timed", "^timed$", targets=CLUSTER, minutes_max=20, cpu_budget=0.25, jobs=7),
 )
 

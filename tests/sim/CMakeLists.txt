@@ -25,7 +25,7 @@ kronika_sources(kronika-sim
   mixed/conditional_writers.cc mixed/streams_application.cc mixed/telemetry_clients.cc mixed/token_owner.cc mixed/switch_operator.cc
   mixed/mixed_world.cc mixed/audited_mirror.cc mixed/mirror_operator.cc mixed/mirror_reversal.cc mixed/disk_faults.cc
   brokers/cluster_broker_disks.cc brokers/further_disks.cc mixed/several_disks.cc mixed/careless_operator.cc
-  source/copy_oracle.cc source/source_cluster.cc source/source_log.cc)
+  source/copy_oracle.cc source/source_cluster.cc source/source_log.cc bystander/bystander.cc bystander/bystander_world.cc)
 target_link_libraries(kronika-sim PRIVATE kronika_fakes kronika_broker kronika_kafka_layouts)
 kronika_link_hot_first(kronika-sim)
 kronika_precompile(kronika-sim library)
@@ -60,6 +60,7 @@ if(KRONIKA_TEST_BUILD)
   kronika_sim_test(queues_seed_337 sim kronika-sim queues --seed 337)  # one partition has records before another has its start
   kronika_sim_world(tiering 1..5 1..1000 90)
   kronika_sim_world(balance 1..1 1..200 20)
+  kronika_sim_world(bystander 1..10 1..300 30)
   kronika_sim_world(operator 1..100 1..1000 400)
   kronika_sim_world(recovery 1..40 1..3000 200)
   # Compaction by lagging metadata; older disks beside a newer bucket; dead letters by lagging metadata; a mirror; conditional appends;

@@ -22,6 +22,7 @@ constexpr Subcommand kSubcommands[] = {
     {"tiering", "the same cluster with tiered topics, and a bucket that fails", RunTiering},
     {"balance", "the same cluster, which grows, repairs and balances itself", RunBalance},
     {"mixed", "the same cluster with any of these features, and configs that change", RunMixed},
+    {"bystander", "a healthy client beside a sick shard, network loop or disk", RunBystander},
     {"operator", "brokers in the hands of somebody who mistypes and repeats", RunOperator},
     {"recovery", "majorities are lost and recovered while old members return", RunRecovery},
 };

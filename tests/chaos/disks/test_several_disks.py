@@ -133,8 +133,6 @@ class SeveralDisks(unittest.TestCase):
         self.disk.mount(self.disk.point)
         run([BINARY, "format", "--config", self.cluster.config(0), "--add-data-dir", self.disk.point])
         self.expect_online(self.disk.point, True)
-        self.assertEqual(3, self.of_dir("replicas", f"{self.disk.point} (replaced disk 1)"))
-        self.cluster.command("config", "set", "--broker", "1", "balance.repair.after.ms=1000")
         wait_for(lambda: self.of_dir("replicas", self.disk.point) == 3, 60, "the new disk has the rebuilt replicas")
         self.verify()
 

@@ -27,6 +27,7 @@ int RunTiering(const std::vector<std::string>& arguments);
 int RunBalance(const std::vector<std::string>& arguments);
 int RunMixed(const std::vector<std::string>& arguments);
 int RunRecovery(const std::vector<std::string>& arguments);
+int RunBystander(const std::vector<std::string>& arguments);
 int RunOperator(const std::vector<std::string>& arguments);
 
 }  // namespace kronika::sim
