@@ -96,11 +96,13 @@ void SegmentSweeper::OnTimer(bool leads) {
   RemoveOverdueSegments();
 }
 
-// A replica that is behind takes nothing on a nearly full disk, and would never hear of the entry
-// that lets it free some. What its leader says is committed, so it may go before that.
+// A replica that is behind takes no entries or snapshots without room, and would never hear of the
+// entry that lets it free some. What its leader says is committed, so it may go before that.
 void SegmentSweeper::FreeWhatIsDeleted() {
   const DiskState* disk = log_.disk();
-  if (!disk || !(disk->nearly_full() || disk->IsExhausted())) return;
+  if (disk == nullptr) return;
+  if (!disk->nearly_full() && !disk->IsExhausted() && disk->snapshot_room().WaitingBytes() == 0)
+    return;
   const raft::LeaderState* state = log_.environment().leader_states.Find(log_.group()->id());
   if (!state || state->leader == log_.group()->self().broker) return;
   log_.SetStart(std::min(state->log_start, log_.high_watermark()));

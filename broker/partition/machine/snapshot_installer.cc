@@ -198,10 +198,11 @@ void SnapshotInstaller::OnStagedFolderFound() {
 Result<SnapshotRoom::Claim> SnapshotInstaller::ClaimRoom(std::uint64_t bytes) {
   if (log_.disk() == nullptr) return SnapshotRoom::Claim();
   ReplicaDirs* dirs = log_.environment().dirs;
-  if (dirs == nullptr) return log_.disk()->snapshot_room().TryClaim(log_.group_id(), bytes);
-  auto claim = dirs->ClaimRoom(log_.directory(), log_.group_id(), bytes);
-  awaits_move_ =
-      !claim && claim.error().code == ErrorCode::kNoSpace && dirs->FindMove(log_.directory());
+  auto claim = dirs != nullptr ? dirs->ClaimRoom(log_.directory(), log_.group_id(), bytes)
+                               : log_.disk()->snapshot_room().TryClaim(log_.group_id(), bytes);
+  const bool waits = !claim && claim.error().code == ErrorCode::kNoSpace;
+  awaits_move_ = waits && dirs != nullptr && dirs->FindMove(log_.directory());
+  if (waits && staged_->keys().empty()) obsolete_at_ = Index();  // it gives its bytes back
   return claim;
 }
 

@@ -115,6 +115,26 @@ class FullDisk(SmallDiskTest):
         self.assert_everything_is_there(load, load.acks, range(self.BROKERS), "with room again")
 
 
+class NoRoomForASnapshot(SmallDiskTest):
+    def test_it_waits_until_a_trim_has_freed_the_old_records(self):
+        self.move_to_a_small_disk()
+        self.wait_until_ready(self.VICTIM)
+        topic = self.create("behind", 1, **{"segment.bytes": str(4 * 2**20)})
+        self.produce(topic, 48)
+        wait_for(lambda: len(self.logs(topic)) > 10, 60, "the follower has written its segments")
+        self.cluster.kill(self.VICTIM)
+        with (self.cluster.data(self.VICTIM) / "ballast").open("wb") as ballast:
+            os.posix_fallocate(ballast.fileno(), 0, self.free() - 40 * 2**20)
+        self.produce(topic, 50)
+        self.cluster.stop()  # after which the leader has no entries to send
+        self.cluster.start()
+        wait_for(lambda: 'kronika_health_warning{kind="snapshot_lacks_room"} 1' in self.cluster.get(self.VICTIM, "/metrics"), 60,
+                 "health warns")
+        self.assertGreater(self.free(), 20 * 2**20)
+        self.cluster.command("topic", "trim", topic, "--before", "480")
+        wait_for(lambda: self.all_have_applied(topic), 60, "the follower catches up")
+
+
 @repeats("ReplicaLogTest.OnlyAnExhaustedDiskLosesDeletedSegmentsWithoutAManifest")
 class FullFollower(SmallDiskTest):
     def test_a_trim_frees_it_though_its_journal_is_full_too(self):

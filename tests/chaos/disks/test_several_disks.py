@@ -131,8 +131,12 @@ class SeveralDisks(unittest.TestCase):
         self.disk.unmount()
         self.disk.erase()
         self.disk.mount(self.disk.point)
+        balance = [BINARY, "cluster", "balance", "--admin", f"127.0.0.1:{self.cluster.admin_port(1)}", "--mode"]
+        run([*balance, "off"])
         run([BINARY, "format", "--config", self.cluster.config(0), "--add-data-dir", self.disk.point])
         self.expect_online(self.disk.point, True)
+        self.assertEqual(3, self.of_dir("replicas", f"{self.disk.point} (replaced disk 1)"))
+        run([*balance, "repair"])
         wait_for(lambda: self.of_dir("replicas", self.disk.point) == 3, 60, "the new disk has the rebuilt replicas")
         self.verify()
 

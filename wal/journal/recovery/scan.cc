@@ -159,11 +159,16 @@ std::vector<std::uint64_t> SequencesIn(const FileScan& scan) {
 }
 
 void DropRecords(ScannedCommit& commit) {
-  std::erase_if(commit.records, [](const ScannedRecord& scanned) {
+  std::vector<ScannedRecord> kept;
+  bool follows_creation = false;
+  for (ScannedRecord& scanned : commit.records) {
     const RecordKind kind = scanned.record.kind;
-    return kind != RecordKind::kCreated && kind != RecordKind::kRemoved;
-  });
-  commit.records.shrink_to_fit();
+    const bool marks_repetition = follows_creation && kind == RecordKind::kHardState;
+    follows_creation = kind == RecordKind::kCreated;
+    if (follows_creation || marks_repetition || kind == RecordKind::kRemoved)
+      kept.push_back(std::move(scanned));
+  }
+  commit.records = std::move(kept);
 }
 
 FileScanner::FileScanner(ScanRequest request, std::uint64_t file_bytes, std::size_t piece_bytes)

@@ -104,7 +104,7 @@ ScannedCommit ScanCommit(const ScanRequest& request, const CommitHeader& header,
 // Of the group commits of a file, broken ones too, but not of what lies behind a newer one that is
 // whole: that is left of what the file held before it was last taken.
 std::vector<std::uint64_t> SequencesIn(const FileScan& scan);
-// Leaves only the creations and removals of groups, by which the chain is judged.
+// Leaves only what the chain is judged by: removals, creations, and a hard state behind those.
 void DropRecords(ScannedCommit& commit);
 
 }  // namespace kronika::wal

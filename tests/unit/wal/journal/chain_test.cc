@@ -160,6 +160,11 @@ TEST(ChainTail, ARepeatedCreationHidesNoDamage) {
   const ImageRecovery recovery = image.Recover();
   EXPECT_FALSE(recovery.verdict.Concerns({1}));
   EXPECT_TRUE(recovery.verdict.Concerns({3}));
+
+  // A replay that does not fit into memory is judged without most of its records.
+  std::vector<FileScan> scans = image.Scan();
+  for (ScannedCommit& commit : scans.at(0).commits) DropRecords(commit);
+  EXPECT_TRUE(DecideChain(scans, {}).verdict.Concerns({3}));
 }
 
 // --- store against journal (SAFETY E) ---

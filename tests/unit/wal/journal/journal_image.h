@@ -129,8 +129,7 @@ class JournalImage {
     return JournalFileName(file, kFileBlocks * kBlockBytes);
   }
 
-  ImageRecovery Recover(const CheckpointMark& mark = {},
-                        const std::map<GroupId, Index>& applied = {}) const {
+  std::vector<FileScan> Scan(const CheckpointMark& mark = {}) const {
     std::vector<FileScan> scans;
     for (const auto& [number, bytes] : files) {
       scans.push_back(ScanFile({.name = NameOf(number),
@@ -140,6 +139,11 @@ class JournalImage {
                                 .wants_payload = [](GroupId, Index) { return true; }},
                                AsBytes(bytes)));
     }
+    return scans;
+  }
+  ImageRecovery Recover(const CheckpointMark& mark = {},
+                        const std::map<GroupId, Index>& applied = {}) const {
+    const std::vector<FileScan> scans = Scan(mark);
     const ChainDecision decision = DecideChain(scans, mark);
     Replay replay(applied);
     for (const ScannedCommit* commit : decision.commits) replay.Apply(*commit);
