@@ -91,6 +91,11 @@ std::size_t EndOfName(std::string_view line) {
 Properties ParseProperties(std::string_view text) {
   Properties out;
   while (!(text = TakeBlanks(text, " \t\f\r\n")).empty()) {
+    // Files that were joined keep their marks, which would hide a name such as security.protocol.
+    if (utf8::starts_with_bom(text.begin(), text.end())) {
+      text.remove_prefix(sizeof utf8::bom);
+      continue;
+    }
     const std::string whole = TakeLine(text);
     std::string_view line = whole;
     if (line.starts_with('#') || line.starts_with('!')) continue;

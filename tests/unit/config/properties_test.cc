@@ -15,6 +15,7 @@ TEST(Properties, TakesFilesAsOtherSystemsSaveThem) {
   const Properties expected = {{"a", "1"}, {"b", "2"}};
   EXPECT_EQ(ParseProperties("a=1\r\nb=2\r\n"), expected);
   EXPECT_EQ(ParseProperties("a=1\rb=2"), expected);
+  EXPECT_EQ(ParseProperties("a=1\n\uFEFFb=2"), expected);
 }
 
 TEST(Properties, GoesOnBehindABackslash) {
