@@ -246,6 +246,8 @@ void HttpSession::Parse() {
     return Refuse(413, fmt::format("the body is larger than {} MiB\n",
                                    server_->options().body_bytes_max >> 20));
   }
+  // A Kafka client would take an answer's first bytes for the size of a gigabyte of response.
+  if (error == http::error::bad_method) return End();
   if (error && error != http::error::need_more)
     return Refuse(400, fmt::format("the request is not valid HTTP: {}\n", error.message()));
   if (parser_->is_done()) return OnRequest();

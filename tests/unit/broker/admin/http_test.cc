@@ -112,8 +112,11 @@ TEST_F(HttpTest, EndsWhatIsNotHttpOrTooLong) {
   Open();
   net::SocketClient noise(server->port());
   noise.Send(std::string("\x00\x00\x00\x05hello\r\n\r\n", 13));
-  EXPECT_TRUE(Until([&] { return noise.Receive().starts_with("HTTP/1.1 400 "); }));
   EXPECT_TRUE(Until([&] { return noise.Closed(); }));
+  EXPECT_EQ(noise.Receive(), "");
+  net::SocketClient malformed(server->port());
+  malformed.Send("GET / HTTP/1.1\r\nno colon\r\n\r\n");
+  EXPECT_TRUE(Until([&] { return malformed.Receive().starts_with("HTTP/1.1 400 "); }));
   net::SocketClient chunk(server->port());
   chunk.Send("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1;" + std::string(40'000, 'x'));
   EXPECT_TRUE(Until([&] { return chunk.Closed(); }));
