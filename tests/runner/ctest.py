@@ -31,6 +31,8 @@ def selection(layer, form):
 def environment_of(layer, form, folder):
     environment = {name: str(path) for name, path in FETCHED.items() if path.exists()}
     environment |= dict(os.environ, GTEST_OUTPUT=f"xml:{folder}/", GTEST_FILTER=layer.cases, KRONIKA_TEST_FORM=counts(layer, form))
+    if layer.name not in ("tidy", "lint"):
+        environment.pop("KRONIKA_LINT_BASE", None)  # a broker would warn of it
     if layer.program:
         environment |= sanitizers.environment(layer.program, folder)
     if layer.peers:
