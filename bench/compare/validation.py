@@ -53,7 +53,7 @@ def cpu_for(cluster: Kronika, topic: str, batch: bytes, batches: int) -> float:
     before = cpu_seconds(cluster.pid(0))
     with ThreadPoolExecutor(PRODUCERS) as pool:
         list(pool.map(produce, range(PRODUCERS)))
-    return cpu_seconds(cluster.pid(0)) - before
+    return float(cpu_seconds(cluster.pid(0)) - before)
 
 
 def describe(percentages: list[float]) -> str:

@@ -19,6 +19,7 @@
 #include "broker/coordinator/share/shard/shard_shares.h"
 #include "broker/coordinator/share/share_sessions.h"
 #include "broker/kafka/request/lookup.h"
+#include "broker/kafka/request/services.h"
 #include "broker/kafka/rights/access.h"
 
 namespace kronika::broker {

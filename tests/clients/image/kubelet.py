@@ -64,7 +64,8 @@ class Pod:
         environment = {"KUBERNETES_SERVICE_HOST": self._control.address, "KUBERNETES_SERVICE_PORT": PORT}
         for each in container["env"]:
             if "resourceFieldRef" in each.get("valueFrom", {}):
-                cores = str(functools.reduce(dict.get, each["valueFrom"]["resourceFieldRef"]["resource"].split("."), container["resources"]))
+                path = each["valueFrom"]["resourceFieldRef"]["resource"].split(".")
+                cores = str(functools.reduce(dict.get, path, container["resources"]))
                 value = str(math.ceil(float(cores.replace("m", "e-3"))))
             elif "valueFrom" in each:
                 value = functools.reduce(dict.get, each["valueFrom"]["fieldRef"]["fieldPath"].split("."), self._description)

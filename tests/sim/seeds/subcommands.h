@@ -1,6 +1,7 @@
 // The subcommands of kronika-sim, listed in main.cc.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
