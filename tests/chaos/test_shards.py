@@ -202,7 +202,7 @@ class FourShards(LoadedTest):
         wait_for(lambda: STALL_WARNING in self.cluster.get(broker, "/metrics", 30), 20, "the metrics warn", 0.2)
         health = self.cluster.command("cluster", "health", "--format", "json", check=False)
         self.assertIn(f"broker {broker + 1}'s shard {shard} has been stalled", health.stdout)
-        self.assertEqual(1, health.returncode)
+        self.assertEqual(10, health.returncode)
 
     def assert_commits(self, load, broker, partitions):
         with wire.Connection(self.cluster.port(broker)) as connection:
