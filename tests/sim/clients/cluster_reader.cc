@@ -117,6 +117,12 @@ void SimReader::Answered(BrokerId from, std::uint64_t link, Result<kafka::FetchR
     session_ = {};
     return RetryLater();
   }
+  // While its network loop is silent, a connection is served by the main loop, with other sessions.
+  if (session_.id != 0 && answer->error_code == KafkaError::kFetchSessionIdNotFound) {
+    world.Count("fetch sessions lost");
+    session_ = {};
+    return RetryLater();
+  }
   if (uses_session_) CompleteFromSession(*answer);
   const auto* partition = OnlyPartition(*answer);
   if (partition == nullptr) return world.Violation("a Fetch answer without its partition");
