@@ -23,9 +23,9 @@ trap 'cluster stop >/dev/null 2>&1 || true; rm -rf "$dir"' EXIT
 
 # Of all brokers, in nanoseconds, with the threads that have ended.
 busy() {
-  local i
-  for i in 0 1 2; do awk '{print $14 + $15}' "/proc/$(cut -d' ' -f1 "$dir/cluster/node$i/pid")/stat"; done |
-    awk -v hz="$(getconf CLK_TCK)" '{s += $1} END {printf "%.0f\n", s * 1e9 / hz}'
+  cut -d' ' -f1 "$dir"/cluster/node[012]/pid | PYTHONPATH="$root/tests/support" "$root/tests/python" -c '
+import process, sys
+print(round(1e9 * sum(process.cpu_seconds(int(pid)) for pid in sys.stdin)))'
 }
 memory() { for i in 0 1 2; do read -r pid _ <"$dir/cluster/node$i/pid"; grep VmRSS "/proc/$pid/status"; done | awk '{s += $2} END {print int(s / 1024)}'; }
 
